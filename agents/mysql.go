@@ -6,15 +6,16 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"regexp"
 	"strings"
+	"sync"
 	"time"
 
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // testTable is what may be asked for: a table or database and table.
-var testTable = lazyre.Pattern{Expr: `^[A-Za-z0-9_$]+(\.[A-Za-z0-9_$]+)?$`}
+var testTable = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z0-9_$]+(\.[A-Za-z0-9_$]+)?$`) })
 
 // newMySQL makes the agent of a MySQL or MariaDB server.
 func newMySQL() *standard {
@@ -58,7 +59,7 @@ func newMySQL() *standard {
 			},
 		},
 		check: func(c *request) error {
-			if t := c.str("test_table"); !testTable.Get().MatchString(t) {
+			if t := c.str("test_table"); !testTable().MatchString(t) {
 				return badSpec("test_table=%q is not the name of a table", t)
 			}
 			if promotable(c) && c.str("replication_passwd") == "" {

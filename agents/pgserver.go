@@ -9,17 +9,18 @@ import (
 	"os/exec"
 	osuser "os/user"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/pkg/sys/atomicfile"
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 // pgServer is this node's PostgreSQL server, which is asked and run by PostgreSQL's own tools.
@@ -190,7 +191,7 @@ func (s pgServer) setting(ctx context.Context, name string) (string, error) {
 	return strings.TrimSpace(value), err
 }
 
-var unfitConninfo = lazyre.Pattern{Expr: `^postgres(ql)?://|(^|[\s'])(ssl)?password\s*=`}
+var unfitConninfo = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^postgres(ql)?://|(^|[\s'])(ssl)?password\s*=`) })
 
 // source returns the options by which a tool connects to where the server replicates from.
 func (s pgServer) source(ctx context.Context, more string) ([]string, error) {
@@ -198,7 +199,7 @@ func (s pgServer) source(ctx context.Context, more string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	if conninfo == "" || unfitConninfo.Get().MatchString(conninfo) {
+	if conninfo == "" || unfitConninfo().MatchString(conninfo) {
 		return nil, errors.New("primary_conninfo must have the form keyword=value, with a passfile in place of a password, which the process list would show")
 	}
 	// Under the node's name PAF would take a copy for a standby. Keepalives end a copy whose source has died.

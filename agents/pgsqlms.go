@@ -8,10 +8,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
+	"sync"
 	"time"
 
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 	"github.com/quorate/quorate/pkg/sys/realtime"
 )
 
@@ -54,11 +55,11 @@ func newPgsqlms() *standard {
 }
 
 // plainPath is what can be given to PAF, which puts its paths into shell commands.
-var plainPath = lazyre.Pattern{Expr: `^(/[\w.+@-]+)+/?$`}
+var plainPath = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(/[\w.+@-]+)+/?$`) })
 
 func pgCheck(c *request) error {
 	for _, name := range []string{"bindir", "pgdata"} {
-		if !plainPath.Get().MatchString(c.str(name)) {
+		if !plainPath().MatchString(c.str(name)) {
 			return badSpec("%s=%q is not an absolute path of letters, digits and _.+@-", name, c.str(name))
 		}
 	}

@@ -5,20 +5,21 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
-
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 // The forms of a date, the first that fits counts: calendar, week, day of the
 // year, calendar without dashes. What follows a date is a time or is ignored.
 var (
-	calendarDate = lazyre.Pattern{Expr: `^(\d{1,5})-(\d{1,2})-(\d{1,2})`}
-	weekDate     = lazyre.Pattern{Expr: `^(\d{1,4})-W(\d{1,2})-(\d)`}
-	ordinalDate  = lazyre.Pattern{Expr: `^(\d{1,4})-(\d{1,3})`}
-	compactDate  = lazyre.Pattern{Expr: `^(\d{4})(\d{2})(\d{1,2})`}
-	clockTime    = lazyre.Pattern{Expr: `^\s*\+?(\d{1,2})(?::?(\d{1,2})(?::?(\d{1,2}))?)?(?:[.,]\d+)?`}
-	clockOffset  = lazyre.Pattern{Expr: `^\s+([+-])(\d{1,2})(?::?(\d{1,2}))?`}
+	calendarDate = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(\d{1,5})-(\d{1,2})-(\d{1,2})`) })
+	weekDate     = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(\d{1,4})-W(\d{1,2})-(\d)`) })
+	ordinalDate  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(\d{1,4})-(\d{1,3})`) })
+	compactDate  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(\d{4})(\d{2})(\d{1,2})`) })
+	clockTime    = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^\s*\+?(\d{1,2})(?::?(\d{1,2})(?::?(\d{1,2}))?)?(?:[.,]\d+)?`)
+	})
+	clockOffset = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\s+([+-])(\d{1,2})(?::?(\d{1,2}))?`) })
 )
 
 // ParseTime reads a date and time of ISO 8601 as Pacemaker 2.1 does: calendar
@@ -65,7 +66,7 @@ func numbers(m []string) (out [3]int) {
 }
 
 func parseDay(v string) (year int, month time.Month, day int, rest string, ok bool) {
-	if m := weekDate.Get().FindStringSubmatch(v); m != nil {
+	if m := weekDate().FindStringSubmatch(v); m != nil {
 		n := numbers(m)
 		_, weeks := time.Date(n[0], 12, 28, 0, 0, 0, 0, time.UTC).ISOWeek()
 		jan4 := time.Date(n[0], 1, 4, 0, 0, 0, 0, time.UTC)
@@ -73,7 +74,7 @@ func parseDay(v string) (year int, month time.Month, day int, rest string, ok bo
 		d := time.Date(n[0], 1, monday+7*(n[1]-1)+n[2]-1, 0, 0, 0, 0, time.UTC)
 		return d.Year(), d.Month(), d.Day(), v[len(m[0]):], n[1] <= weeks && n[2] >= 1 && n[2] <= 7
 	}
-	for _, form := range []*regexp.Regexp{calendarDate.Get(), compactDate.Get()} {
+	for _, form := range []*regexp.Regexp{calendarDate(), compactDate()} {
 		if m := form.FindStringSubmatch(v); m != nil {
 			n := numbers(m)
 			first := 0 // day 0 is the last of the month before, though not before January
@@ -83,7 +84,7 @@ func parseDay(v string) (year int, month time.Month, day int, rest string, ok bo
 			return n[0], time.Month(n[1]), n[2], v[len(m[0]):], n[1] >= 1 && n[1] <= 12 && n[2] >= first && n[2] <= monthDays(n[0], n[1])
 		}
 	}
-	if m := ordinalDate.Get().FindStringSubmatch(v); m != nil {
+	if m := ordinalDate().FindStringSubmatch(v); m != nil {
 		n := numbers(m)
 		return n[0], 1, n[1], v[len(m[0]):], n[1] >= 1 && n[1] <= yearDays(n[0])
 	}
@@ -95,7 +96,7 @@ func parseClock(v string, local *time.Location) (h, m, s int, loc *time.Location
 	if v == "" {
 		return 0, 0, 0, loc, true
 	}
-	c := clockTime.Get().FindStringSubmatch(v)
+	c := clockTime().FindStringSubmatch(v)
 	if c == nil {
 		return 0, 0, 0, nil, false
 	}
@@ -106,7 +107,7 @@ func parseClock(v string, local *time.Location) (h, m, s int, loc *time.Location
 	rest := v[len(c[0]):]
 	if strings.HasPrefix(strings.TrimLeft(rest, " \t"), "Z") {
 		loc = time.UTC
-	} else if o := clockOffset.Get().FindStringSubmatch(rest); o != nil {
+	} else if o := clockOffset().FindStringSubmatch(rest); o != nil {
 		at := numbers([]string{"", o[2], o[3]})
 		seconds := at[0]*3600 + at[1]*60
 		if at[0] > 24 || at[1] > 59 {

@@ -9,13 +9,12 @@ import (
 	"fmt"
 	"log"
 	"maps"
+	"regexp"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/memberlist"
-
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 // Opinion is what gossip thinks of a node.
@@ -267,10 +266,10 @@ func (p gossipPing) NotifyPingComplete(n *memberlist.Node, rtt time.Duration, pa
 // told nowhere else.
 type gossipLog struct{ g *gossip }
 
-var suspectLine = lazyre.Pattern{Expr: `memberlist: Suspect (\S+) has failed`}
+var suspectLine = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`memberlist: Suspect (\S+) has failed`) })
 
 func (l gossipLog) Write(b []byte) (int, error) {
-	if m := suspectLine.Get().FindSubmatch(b); m != nil {
+	if m := suspectLine().FindSubmatch(b); m != nil {
 		l.g.setOpinion(string(m[1]), OpinionSuspect)
 	}
 	l.g.t.log.Debug(strings.TrimSpace(string(b)))

@@ -1,18 +1,20 @@
 package lrmcore
 
 import (
+	"regexp"
 	"strings"
-
-	"github.com/quorate/quorate/pkg/sys/lazyre"
+	"sync"
 )
 
 // systemctlState matches the state in the output of "systemctl status", which answers for an init script
 // under systemd. The journal follows it, and may contain any word.
-var systemctlState = lazyre.Pattern{Expr: `(?m)^ +Active: (active|reloading|inactive|failed|activating|deactivating)\b`}
+var systemctlState = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?m)^ +Active: (active|reloading|inactive|failed|activating|deactivating)\b`)
+})
 
 // statusWords reports whether some part of a v1 script's output says that it runs, and some that it does not.
 func statusWords(output string) (runs, stopped bool) {
-	for _, state := range systemctlState.Get().FindAllStringSubmatch(output, -1) {
+	for _, state := range systemctlState().FindAllStringSubmatch(output, -1) {
 		active := state[1] == "active" || state[1] == "reloading"
 		runs, stopped = runs || active, stopped || !active
 	}

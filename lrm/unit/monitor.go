@@ -9,13 +9,14 @@ import (
 	"path"
 	"path/filepath"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/lrm/proc"
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 // Review corrects what systemd or an init script has said at a start or monitor, and notes what a stop will need to know.
@@ -91,7 +92,7 @@ func (d *Driver) recorded(op *lrmcore.Op) *lrmcore.Op {
 	return nil
 }
 
-var statusAction = lazyre.Pattern{Expr: `\bstatus["']?\s*[)|]`}
+var statusAction = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\bstatus["']?\s*[)|]`) })
 
 // judgeDaemon looks at a forking service that systemd calls active whatever becomes of its processes. It is right
 // to have none for an init script that sets up a firewall, so the script is asked where it can tell.
@@ -109,7 +110,7 @@ func (d *Driver) judgeDaemon(ctx context.Context, b *bus, r *lrmcore.Result, uni
 	}
 	empty, script := before.text("SubState") == "exited", before.text("SourcePath")
 	dead := empty && hadProcesses
-	if source, _ := os.ReadFile(script); filepath.Base(filepath.Dir(script)) == "init.d" && statusAction.Get().Match(source) {
+	if source, _ := os.ReadFile(script); filepath.Base(filepath.Dir(script)) == "init.d" && statusAction().Match(source) {
 		// The distribution's library would pass the question back to systemd.
 		rc, _, err := proc.Program{File: script, Args: []string{"status"}, Env: append(d.Scripts.Environ(&r.Op), "SYSTEMCTL_SKIP_REDIRECT=1")}.Run(ctx)
 		if err != nil {

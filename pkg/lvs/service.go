@@ -11,15 +11,16 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/lvs/ipvs"
 	"github.com/quorate/quorate/pkg/lvs/ldirectord"
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 // Service is the definition of a virtual service.
@@ -65,7 +66,7 @@ func (s Service) Get(name string) string {
 }
 
 var (
-	validName = lazyre.Pattern{Expr: `^[A-Za-z][A-Za-z0-9_-]*$`}
+	validName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_-]*$`) })
 	methods   = map[string]ipvs.Forward{"nat": ipvs.Masq, "masq": ipvs.Masq, "dr": ipvs.Route, "gate": ipvs.Route, "tunnel": ipvs.Tunnel, "tun": ipvs.Tunnel, "ipip": ipvs.Tunnel}
 )
 
@@ -162,7 +163,7 @@ func (s Service) Compile() (ldirectord.Virtual, error) {
 
 func (s Service) compileSettings() (ldirectord.Virtual, error) {
 	out := ldirectord.Virtual{Name: s.Name, Readd: true, CleanStop: true, Drained: map[netip.AddrPort]bool{}}
-	if !validName.Get().MatchString(s.Name) {
+	if !validName().MatchString(s.Name) {
 		return out, errors.New("a name starts with a letter and has only letters, digits, - and _")
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Settings)) {

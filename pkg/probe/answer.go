@@ -7,11 +7,11 @@ import (
 	"io"
 	"net/http"
 	"net/http/httputil"
+	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
-
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 // answer is what a check needs of an HTTP response.
@@ -21,14 +21,14 @@ type answer struct {
 	body             io.Reader
 }
 
-var statusLine = lazyre.Pattern{Expr: `^HTTP/\d(?:\.\d)?\s+((\d{3})\b.*)`}
+var statusLine = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^HTTP/\d(?:\.\d)?\s+((\d{3})\b.*)`) })
 
 // readAnswer reads a response as leniently as curl does. [http.ReadResponse] refuses what
 // health scripts behind xinetd or nc commonly send, such as a head that just ends.
 func readAnswer(in *bufio.Reader, method string, quote func([]byte) string) (a answer, err error) {
 	for a.code < http.StatusOK { // skips interim responses, such as 103 Early Hints
 		line, err := in.ReadString('\n')
-		m := statusLine.Get().FindStringSubmatch(strings.TrimSpace(line))
+		m := statusLine().FindStringSubmatch(strings.TrimSpace(line))
 		if m == nil && line == "" {
 			return a, fmt.Errorf("no HTTP response: %w", err)
 		} else if m == nil {

@@ -8,12 +8,12 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"regexp"
+	"sync"
 	"time"
 
 	"github.com/go-sql-driver/mysql"
 	"github.com/lib/pq"
-
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 // askMySQL logs in and wants a row for the request.
@@ -96,7 +96,7 @@ func askOracle(ctx context.Context, r *run) error {
 }
 
 // tnsWell is in the answer of a listener that has nothing to complain about.
-var tnsWell = lazyre.Pattern{Expr: `\(ERR=0\)`}
+var tnsWell = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\(ERR=0\)`) })
 
 // tnsPing sends a packet CONNECT with the command ping; a listener that works refuses
 // it with error 0.
@@ -130,7 +130,7 @@ func tnsPing(c net.Conn) error {
 	if _, err := io.ReadFull(c, text); err != nil {
 		return err
 	}
-	if !tnsWell.Get().Match(text) {
+	if !tnsWell().Match(text) {
 		return fmt.Errorf("%w: %s", ErrAnswer, shorten(text))
 	}
 	return nil

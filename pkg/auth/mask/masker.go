@@ -6,9 +6,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/quorate/quorate/pkg/auth/secrets"
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 // Hidden stands for a secret.
@@ -72,14 +72,18 @@ type span struct{ from, to int }
 
 var (
 	// NAME=, NAME: or --NAME, up to where the value begins.
-	assignment = lazyre.Pattern{Expr: `([\w.-]+)["']?[ \t]*[=:][ \t]*|(?:^|[\s"'])--?([\w.-]+)(?:[ \t]*\\?\r?\n[ \t]*|[ \t]+)`}
+	assignment = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`([\w.-]+)["']?[ \t]*[=:][ \t]*|(?:^|[\s"'])--?([\w.-]+)(?:[ \t]*\\?\r?\n[ \t]*|[ \t]+)`)
+	})
 	// A quote that is not closed may have been cut off, so the rest of the line counts.
-	assigned  = lazyre.Pattern{Expr: `^(?:"((?:\\.|[^"\n])*)|'([^'\n]*)|(\S*[^\s"']))`}
-	nameFirst = lazyre.Pattern{Expr: `name="([^"]*)"[^<>]*?\svalue="([^"]*)"`}
-	nameLast  = lazyre.Pattern{Expr: `\svalue="([^"]*)"[^<>]*?\sname="([^"]*)"`}
+	assigned  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(?:"((?:\\.|[^"\n])*)|'([^'\n]*)|(\S*[^\s"']))`) })
+	nameFirst = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`name="([^"]*)"[^<>]*?\svalue="([^"]*)"`) })
+	nameLast  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\svalue="([^"]*)"[^<>]*?\sname="([^"]*)"`) })
 	// What a shell says after the path of a program, whose name may look like that of a secret.
-	cannotRun = lazyre.Pattern{Expr: `^(?:not found|No such file or directory|Permission denied)(?:\n|$)`}
-	urlLogin  = lazyre.Pattern{Expr: `://[^\s/:@]*:([^\s/]+)@`}
+	cannotRun = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(?:not found|No such file or directory|Permission denied)(?:\n|$)`)
+	})
+	urlLogin = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`://[^\s/:@]*:([^\s/]+)@`) })
 )
 
 // find returns the secrets in a text, by their beginning. They may overlap.
@@ -90,36 +94,36 @@ func (m Masker) find(text string) (found []span) {
 		}
 	}
 	if strings.Contains(text, "://") {
-		for _, at := range urlLogin.Get().FindAllStringSubmatchIndex(text, -1) {
+		for _, at := range urlLogin().FindAllStringSubmatchIndex(text, -1) {
 			add(at[2], at[3])
 		}
 	}
 	if m.further == nil && !hasWord(strings.ToLower(text)) { // nearly all
 		return found
 	}
-	for _, at := range nameFirst.Get().FindAllStringSubmatchIndex(text, -1) {
+	for _, at := range nameFirst().FindAllStringSubmatchIndex(text, -1) {
 		if m.Secret(text[at[2]:at[3]]) {
 			add(at[4], at[5])
 		}
 	}
-	for _, at := range nameLast.Get().FindAllStringSubmatchIndex(text, -1) {
+	for _, at := range nameLast().FindAllStringSubmatchIndex(text, -1) {
 		if m.Secret(text[at[4]:at[5]]) {
 			add(at[2], at[3])
 		}
 	}
 	for next := 0; next < len(text); {
 		rest := text[next:]
-		at := assignment.Get().FindStringSubmatchIndex(rest)
+		at := assignment().FindStringSubmatchIndex(rest)
 		if at == nil {
 			break
 		}
 		next += at[1]
 		if name := matched(at); !m.Secret(rest[name.from:name.to]) {
 			continue
-		} else if strings.HasSuffix(rest[:name.from], "/") && cannotRun.Get().MatchString(text[next:]) {
+		} else if strings.HasSuffix(rest[:name.from], "/") && cannotRun().MatchString(text[next:]) {
 			continue
 		}
-		if at := assigned.Get().FindStringSubmatchIndex(text[next:]); at != nil {
+		if at := assigned().FindStringSubmatchIndex(text[next:]); at != nil {
 			value := matched(at)
 			add(next+value.from, next+value.to)
 			next += value.to

@@ -1,17 +1,18 @@
 package program
 
 import (
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 // optionIn finds the options that a help text names.
-var optionIn = lazyre.Pattern{Expr: `(?m)(?:^|[\s\[|])(--?[A-Za-z][A-Za-z0-9-]*)`}
+var optionIn = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?m)(?:^|[\s\[|])(--?[A-Za-z][A-Za-z0-9-]*)`) })
 
 // Plain is what man page and completion are made of for a command that reads its
 // options by itself: the text that it prints when it is asked for help.
@@ -20,7 +21,7 @@ func Plain(name, short string, run func(*cli.Env, []string) int) func(*cli.Env) 
 		var text strings.Builder
 		run(&cli.Env{Stdin: strings.NewReader(""), Stdout: &text, Stderr: &text}, []string{"--help"})
 		var options []string
-		for _, m := range optionIn.Get().FindAllStringSubmatch(text.String(), -1) {
+		for _, m := range optionIn().FindAllStringSubmatch(text.String(), -1) {
 			options = append(options, m[1])
 		}
 		slices.Sort(options)

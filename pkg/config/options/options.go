@@ -4,10 +4,10 @@ package options
 
 import (
 	_ "embed"
+	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/quorate/quorate/pkg/sys/lazyre"
+	"sync"
 )
 
 // table holds one option a line: the program that uses it, its name, type and
@@ -27,7 +27,7 @@ type Option struct {
 	Advanced, Deprecated bool
 }
 
-var link = lazyre.Pattern{Expr: `\[([^]]*)\]\([^)]*\)`}
+var link = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\[([^]]*)\]\([^)]*\)`) })
 
 // Own reports whether the cluster itself writes the option.
 func (o Option) Own() bool {
@@ -63,7 +63,7 @@ func Of(program string) (out []Option) {
 			o.Allowed, o.Meaning = strings.Split(values, ","), meaning
 		}
 		if o.Markdown = o.Meaning; strings.Contains(o.Meaning, "](") {
-			o.Meaning = link.Get().ReplaceAllString(o.Meaning, "$1")
+			o.Meaning = link().ReplaceAllString(o.Meaning, "$1")
 		}
 		o.Meaning = strings.ReplaceAll(o.Meaning, "`", "")
 		out = append(out, o)

@@ -1,40 +1,45 @@
 package clusterfile
 
 import (
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 // Most YAML libraries follow version 1.1, to which yes, 010 and 1:30 are not texts. They write them back as true, 8 and 90.
 var (
-	yamlTruth   = lazyre.Pattern{Expr: `^(?i:yes|no|on|off|true|false)$`}
-	yamlInteger = lazyre.Pattern{Expr: `^[-+]?(0b[01_]+|0x[0-9a-fA-F_]+|[0-9][0-9_]*)$`}
-	yamlFloat   = lazyre.Pattern{Expr: `^[-+]?([0-9][0-9_]*\.[0-9_]*|\.[0-9][0-9_]*)([eE][-+][0-9]+)?$`}
-	yamlBase60  = lazyre.Pattern{Expr: `^[1-9][0-9_]*(:[0-5]?[0-9])+$`}
+	yamlTruth   = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(?i:yes|no|on|off|true|false)$`) })
+	yamlInteger = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[-+]?(0b[01_]+|0x[0-9a-fA-F_]+|[0-9][0-9_]*)$`) })
+	yamlFloat   = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^[-+]?([0-9][0-9_]*\.[0-9_]*|\.[0-9][0-9_]*)([eE][-+][0-9]+)?$`)
+	})
+	yamlBase60 = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[1-9][0-9_]*(:[0-5]?[0-9])+$`) })
 	// yamlOther has what else some library does not take for a text, such as dates.
-	yamlOther = lazyre.Pattern{Expr: `^([-+]?[0-9:_]*(:[0-9_]+\.[0-9_]*)?|[0-9]{4}-[0-9]{1,2}-[0-9]{1,2}([Tt ].*)?|[yYnN=]|<<)$`}
+	yamlOther = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^([-+]?[0-9:_]*(:[0-9_]+\.[0-9_]*)?|[0-9]{4}-[0-9]{1,2}-[0-9]{1,2}([Tt ].*)?|[yYnN=]|<<)$`)
+	})
 )
 
 // respelled returns how a YAML library writes back a value that it has read without quotes.
 func respelled(s string) string {
 	number := strings.ReplaceAll(s, "_", "")
 	switch {
-	case yamlTruth.Get().MatchString(s):
+	case yamlTruth().MatchString(s):
 		return strconv.FormatBool(truth(text(s)))
-	case yamlInteger.Get().MatchString(s):
+	case yamlInteger().MatchString(s):
 		if n, err := strconv.ParseInt(number, 0, 64); err == nil {
 			return strconv.FormatInt(n, 10)
 		}
-	case yamlFloat.Get().MatchString(s):
+	case yamlFloat().MatchString(s):
 		f, _ := strconv.ParseFloat(number, 64) // what is too large is infinite
 		if s = strconv.FormatFloat(f, 'f', -1, 64); !strings.Contains(s, ".") {
 			s += ".0"
 		}
-	case yamlBase60.Get().MatchString(s):
+	case yamlBase60().MatchString(s):
 		sum := 0
 		for part := range strings.SplitSeq(number, ":") {
 			n, _ := strconv.Atoi(part) // only digits

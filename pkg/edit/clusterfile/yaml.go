@@ -198,7 +198,7 @@ func scalar(s string) *yaml.Node {
 	number, err := strconv.Atoi(s)
 	switch {
 	case err == nil && strconv.Itoa(number) == s, s == "true", s == "false":
-	case respelled(s) != s, yamlOther.Get().MatchString(s), strings.ContainsFunc(s, func(c rune) bool { return c < ' ' || c > '~' }):
+	case respelled(s) != s, yamlOther().MatchString(s), strings.ContainsFunc(s, func(c rune) bool { return c < ' ' || c > '~' }):
 		n.Style = yaml.DoubleQuotedStyle
 	default:
 		n.Tag = "!!str"

@@ -5,11 +5,12 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/quorate/quorate/pkg/finding"
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 	"github.com/quorate/quorate/pkg/sys/runnable"
 )
 
@@ -17,10 +18,10 @@ import (
 const maxLibraries = 20
 
 var (
-	shellDefault = lazyre.Pattern{Expr: `^: "?\$\{(\w+):?=(.*)\}"?$`}
-	shellInclude = lazyre.Pattern{Expr: `^(?:\.|source) +(\S+)$`}
-	blockBegins  = lazyre.Pattern{Expr: `^(if|case|for|while|until)\b|[{(]$`}
-	blockEnds    = lazyre.Pattern{Expr: `(^|; *)(fi|esac|done|[})])( |;|$)`}
+	shellDefault = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^: "?\$\{(\w+):?=(.*)\}"?$`) })
+	shellInclude = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(?:\.|source) +(\S+)$`) })
+	blockBegins  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(if|case|for|while|until)\b|[{(]$`) })
+	blockEnds    = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(^|; *)(fi|esac|done|[})])( |;|$)`) })
 )
 
 // needAgentParts checks what an OCF script needs and its validate-all cannot or does not report.
@@ -72,17 +73,17 @@ func (v shellVariables) missingLibrary(script string, left *int) string {
 		} else if line[0] == ' ' || line[0] == '\t' {
 			continue
 		}
-		if blockBegins.Get().MatchString(line) {
+		if blockBegins().MatchString(line) {
 			depth++
 		}
-		if blockEnds.Get().MatchString(line) {
+		if blockEnds().MatchString(line) {
 			depth = max(0, depth-1)
 		}
-		if m := shellDefault.Get().FindStringSubmatch(line); m != nil && certain && !assigned(m[1]) {
+		if m := shellDefault().FindStringSubmatch(line); m != nil && certain && !assigned(m[1]) {
 			if _, set := v[m[1]]; !set {
 				v[m[1]] = v.expand(m[2])
 			}
-		} else if m := shellInclude.Get().FindStringSubmatch(line); m != nil && certain {
+		} else if m := shellInclude().FindStringSubmatch(line); m != nil && certain {
 			file := filepath.Clean(v.expand(m[1]))
 			if *left--; *left < 0 || v["OCF_ROOT"] == "" || !below(file, filepath.Clean(v["OCF_ROOT"])) {
 				break // such a file may set any variable

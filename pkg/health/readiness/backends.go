@@ -4,11 +4,12 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/quorate/quorate/pkg/finding"
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 // maxBackends bounds the local backends that are compared for one resource.
@@ -17,10 +18,14 @@ const maxBackends = 20
 var (
 	// backendDirectives are those of nginx, HAProxy and Apache that name a server to pass requests to.
 	backendDirectives = strings.Fields("proxy_pass fastcgi_pass uwsgi_pass scgi_pass grpc_pass memcached_pass server proxypass proxypassmatch balancermember sethandler")
-	socketBackend     = lazyre.Pattern{Expr: `^(?:[a-z]+:(?://)?)?unix[:@](/[^:|$%]+)(?:[:|]|$)`}
-	loopbackBackend   = lazyre.Pattern{Expr: `^(?:proxy:)?(?:[a-z0-9]+://|ipv[46]@)?(localhost|127\.[\d.]+|\[::1\]):(\d+)(?:/|\$|$)`}
+	socketBackend     = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(?:[a-z]+:(?://)?)?unix[:@](/[^:|$%]+)(?:[:|]|$)`) })
+	loopbackBackend   = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(?:proxy:)?(?:[a-z0-9]+://|ipv[46]@)?(localhost|127\.[\d.]+|\[::1\]):(\d+)(?:/|\$|$)`)
+	})
 	// startsOthers matches a line with which a unit brings up a service or socket.
-	startsOthers = lazyre.Pattern{Expr: `(?m)^\s*(Wants|Requires|BindsTo|Upholds)\s*=.*\.(service|socket)\b`}
+	startsOthers = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?m)^\s*(Wants|Requires|BindsTo|Upholds)\s*=.*\.(service|socket)\b`)
+	})
 )
 
 // backend is a Unix socket or a loopback port to which a proxy passes requests.
@@ -37,10 +42,10 @@ func (b backend) String() string {
 }
 
 func parseBackend(word string) (backend, bool) {
-	if m := socketBackend.Get().FindStringSubmatch(word); m != nil {
+	if m := socketBackend().FindStringSubmatch(word); m != nil {
 		return backend{socket: filepath.Clean(m[1])}, true
 	}
-	if m := loopbackBackend.Get().FindStringSubmatch(word); m != nil {
+	if m := loopbackBackend().FindStringSubmatch(word); m != nil {
 		at, err := netip.ParseAddrPort(strings.Replace(m[1], "localhost", "127.0.0.1", 1) + ":" + m[2])
 		return backend{at: at}, err == nil
 	}
@@ -142,7 +147,7 @@ func (c *check) backendMayAppear() bool {
 	command := u.command()
 	another := func(line string) bool { return len(command) == 0 || !strings.HasPrefix(line, command[0]+" ") }
 	return slices.ContainsFunc(slices.Concat(u["ExecStartPre"], u["ExecStartPost"]), another) ||
-		slices.ContainsFunc(u[unitFiles], func(file string) bool { return startsOthers.Get().MatchString(readText(file)) }) ||
+		slices.ContainsFunc(u[unitFiles], func(file string) bool { return startsOthers().MatchString(readText(file)) }) ||
 		slices.ContainsFunc(unitDirs, func(dir string) bool {
 			return exists(filepath.Join(dir, name+".wants")) || exists(filepath.Join(dir, name+".requires"))
 		})

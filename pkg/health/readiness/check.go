@@ -8,8 +8,10 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 
 	"github.com/quorate/quorate/cib"
@@ -21,7 +23,6 @@ import (
 	"github.com/quorate/quorate/pkg/auth/secrets"
 	"github.com/quorate/quorate/pkg/config/agentmeta"
 	"github.com/quorate/quorate/pkg/finding"
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
@@ -291,7 +292,9 @@ func (c *check) explain(output string) string {
 	return cmp.Or(complaint.Line(steady(c.hide(output))), "it gives no reason")
 }
 
-var passing = lazyre.Pattern{Expr: `(\d{4}[-/]\d\d[-/]\d\d[ T_]|[A-Z][a-z]{2} +\d+ ) ?\d?\d:\d\d:\d\d[.\d]*( [A-Z]{3,4} \[\d+\]| 0\b|Z)? *|\d+#\d+: | +\(\d+\) +:|quorate-check-\d+`}
+var passing = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(\d{4}[-/]\d\d[-/]\d\d[ T_]|[A-Z][a-z]{2} +\d+ ) ?\d?\d:\d\d:\d\d[.\d]*( [A-Z]{3,4} \[\d+\]| 0\b|Z)? *|\d+#\d+: | +\(\d+\) +:|quorate-check-\d+`)
+})
 
 // steady removes times and process numbers, with which one fault would be a new finding in each round.
-func steady(text string) string { return passing.Get().ReplaceAllString(text, "") }
+func steady(text string) string { return passing().ReplaceAllString(text, "") }

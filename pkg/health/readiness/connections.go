@@ -2,10 +2,11 @@ package readiness
 
 import (
 	"context"
+	"regexp"
 	"strconv"
+	"sync"
 
 	"github.com/quorate/quorate/pkg/finding"
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 // connectionsQuery is answered by two rows, so that with --skip-column-names the numbers stand in this order.
@@ -18,9 +19,9 @@ WHERE STATE IN ('Waiting for backup lock', 'Waiting for global read lock', 'Wait
 AND INFO REGEXP '^[[:space:]]*(/[*].*[*]/[[:space:]]*)?(insert|update|delete|replace|load|commit)'`
 
 var (
-	mariaDBLockWait    = lazyre.Pattern{Expr: `(?m)^Lock_wait\t(\d+)`}
-	mariaDBError       = lazyre.Pattern{Expr: `(?m)^ERROR (\d+)`}
-	mariaDBConnections = lazyre.Pattern{Expr: `Threads_connected\t(\d+)\nmax_connections\t(\d+)`}
+	mariaDBLockWait    = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?m)^Lock_wait\t(\d+)`) })
+	mariaDBError       = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?m)^ERROR (\d+)`) })
+	mariaDBConnections = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`Threads_connected\t(\d+)\nmax_connections\t(\d+)`) })
 )
 
 // askConnections asks a server that serves clients whether it has room for one more, and whether writes wait.
@@ -37,7 +38,7 @@ func (c *check) askConnections(ctx context.Context) {
 }
 
 func (c *check) judgeReadLock(answer string) {
-	m := mariaDBLockWait.Get().FindStringSubmatch(answer)
+	m := mariaDBLockWait().FindStringSubmatch(answer)
 	if m == nil {
 		return
 	}
@@ -50,9 +51,9 @@ func (c *check) judgeReadLock(answer string) {
 
 func (c *check) judgeConnections(answer string) {
 	full := false
-	if m := mariaDBError.Get().FindStringSubmatch(answer); m != nil {
+	if m := mariaDBError().FindStringSubmatch(answer); m != nil {
 		full, c.Denied = m[1] == "1040", m[1] == "1045" || m[1] == "1698"
-	} else if m := mariaDBConnections.Get().FindStringSubmatch(answer); m != nil {
+	} else if m := mariaDBConnections().FindStringSubmatch(answer); m != nil {
 		connected, _ := strconv.Atoi(m[1])
 		limit, _ := strconv.Atoi(m[2])
 		full = connected > limit // this question has taken the one that is kept for an administrator

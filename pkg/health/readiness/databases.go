@@ -7,12 +7,13 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 
 	"github.com/quorate/quorate/pkg/finding"
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 // localPort is where a database listens at least, whatever else it is told.
@@ -151,15 +152,19 @@ func (c *check) needPostgresFiles(data, config string, who account, setting func
 }
 
 var (
-	postgresData = lazyre.Pattern{Expr: `^(base|global|pg_(wal|xlog|xact|clog|multixact|subtrans|notify|logical|replslot|twophase|stat|stat_tmp))(/(\d[0-9A-F]*(_fsm|_vm|\.\d+)?|pg_control|offsets|members|archive_status))*$`}
-	mysqlData    = lazyre.Pattern{Expr: `^(ibdata\d+|ib_logfile\d+|undo_?\d+|aria_log_control|aria_log\.\d+|mysql|mysql\.ibd|#innodb_redo|[^/]+/[^/]+\.(ibd|MAD|MAI|MYD|MYI))$`}
+	postgresData = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(base|global|pg_(wal|xlog|xact|clog|multixact|subtrans|notify|logical|replslot|twophase|stat|stat_tmp))(/(\d[0-9A-F]*(_fsm|_vm|\.\d+)?|pg_control|offsets|members|archive_status))*$`)
+	})
+	mysqlData = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(ibdata\d+|ib_logfile\d+|undo_?\d+|aria_log_control|aria_log\.\d+|mysql|mysql\.ibd|#innodb_redo|[^/]+/[^/]+\.(ibd|MAD|MAI|MYD|MYI))$`)
+	})
 )
 
 func postgresRights(name string) fs.FileMode {
 	switch {
 	case name == "PG_VERSION", name == "postgresql.auto.conf":
 		return mayRead
-	case postgresData.Get().MatchString(name):
+	case postgresData().MatchString(name):
 		return mayRead | mayWrite
 	}
 	return 0
@@ -168,7 +173,7 @@ func postgresRights(name string) fs.FileMode {
 // mysqlRights knows the directory of a database by its file db.opt.
 func mysqlRights(data string) func(string) fs.FileMode {
 	return func(name string) fs.FileMode {
-		if mysqlData.Get().MatchString(name) || !strings.Contains(name, "/") && exists(filepath.Join(data, name, "db.opt")) {
+		if mysqlData().MatchString(name) || !strings.Contains(name, "/") && exists(filepath.Join(data, name, "db.opt")) {
 			return mayRead | mayWrite
 		}
 		return 0

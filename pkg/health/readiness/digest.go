@@ -10,10 +10,11 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
@@ -22,17 +23,23 @@ const digestVersion = 2
 
 var (
 	// perNode matches the settings that tell the nodes apart or follow their roles.
-	perNode = lazyre.Pattern{Expr: `(?i)^(loose[-_])?(` +
-		`(environment="?|export )?\w*(server|node|broker|instance|machine)[-_.]?(id|uuid|name) ?=|server[-_]id|localpeer|node |` +
-		`primary_|recovery_|restore_command|promote_trigger|synchronous_standby_names|cluster_name|default_transaction_read_only|` +
-		`gtid[-_]domain|report[-_]|relay[-_]log|log[-_](bin|basename)|auto[-_]increment[-_]offset|(super[-_])?read[-_]only|skip[-_](slave|replica)|wsrep[-_]|` +
-		`replica|slave|master(auth|user)|cluster-announce|` +
-		`host\w* replication .* reject$|include.*(rep_mode|recovery)\.conf)`}
+	perNode = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?i)^(loose[-_])?(` +
+			`(environment="?|export )?\w*(server|node|broker|instance|machine)[-_.]?(id|uuid|name) ?=|server[-_]id|localpeer|node |` +
+			`primary_|recovery_|restore_command|promote_trigger|synchronous_standby_names|cluster_name|default_transaction_read_only|` +
+			`gtid[-_]domain|report[-_]|relay[-_]log|log[-_](bin|basename)|auto[-_]increment[-_]offset|(super[-_])?read[-_]only|skip[-_](slave|replica)|wsrep[-_]|` +
+			`replica|slave|master(auth|user)|cluster-announce|` +
+			`host\w* replication .* reject$|include.*(rep_mode|recovery)\.conf)`)
+	})
 	// replicationPeer matches a line of pg_hba.conf up to the address of a single standby. Each node may list the others.
-	replicationPeer = lazyre.Pattern{Expr: `^(host\w* replication \S+) \S+/(32|128)`}
+	replicationPeer = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(host\w* replication \S+) \S+/(32|128)`) })
 	// binding matches the settings in which a node names its own address.
-	binding = lazyre.Pattern{Expr: `(?i)listen|bind|source|interface|http_port|virtualhost|advertise`}
-	token   = lazyre.Pattern{Expr: `(?i)[0-9a-f]*:[0-9a-f]*:[0-9a-f:]*|\d+\.\d+\.\d+\.\d+|[a-z0-9]+(-[a-z0-9]+)*`}
+	binding = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?i)listen|bind|source|interface|http_port|virtualhost|advertise`)
+	})
+	token = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?i)[0-9a-f]*:[0-9a-f]*:[0-9a-f:]*|\d+\.\d+\.\d+\.\d+|[a-z0-9]+(-[a-z0-9]+)*`)
+	})
 )
 
 // contentDirectives name further files whose content a web server or proxy serves by.
@@ -176,15 +183,15 @@ func (c *check) configFiles(s *service, family string) (t *tree, paths, others, 
 func (c *check) digests(text string) []string {
 	var listed, itself strings.Builder
 	for line := range strings.Lines(text) {
-		if line = uncommented(line); line == "" || perNode.Get().MatchString(line) || line[0] == '[' && line[len(line)-1] == ']' {
+		if line = uncommented(line); line == "" || perNode().MatchString(line) || line[0] == '[' && line[len(line)-1] == ']' {
 			continue
 		}
 		if strings.HasPrefix(line, "host") {
-			line = replicationPeer.Get().ReplaceAllString(line, "$1")
+			line = replicationPeer().ReplaceAllString(line, "$1")
 		}
 		own := c.neutral(line, true)
 		itself.WriteString(own + "\n")
-		if own != line && !binding.Get().MatchString(line) {
+		if own != line && !binding().MatchString(line) {
 			own = c.neutral(line, false)
 		}
 		listed.WriteString(own + "\n")
@@ -205,7 +212,7 @@ func (c *check) neutral(text string, addresses bool) string {
 	if !found {
 		return text
 	}
-	return token.Get().ReplaceAllStringFunc(text, func(word string) string {
+	return token().ReplaceAllStringFunc(text, func(word string) string {
 		if isAddress, ok := c.identity[strings.ToLower(word)]; ok && (addresses || !isAddress) {
 			return "\x00"
 		}

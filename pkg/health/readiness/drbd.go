@@ -2,15 +2,16 @@ package readiness
 
 import (
 	"context"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/quorate/quorate/pkg/finding"
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 // lateUnfence matches a handler that runs on the secondary, where nothing orders it before the primary's next fence-peer.
-var lateUnfence = lazyre.Pattern{Expr: `(?m)^\s*after-resync-target\s.*crm-unfence-peer`}
+var lateUnfence = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?m)^\s*after-resync-target\s.*crm-unfence-peer`) })
 
 // askDRBD asks the kernel for the state of the disks, which opens no device. DRBD's word is
 // final, so a symptom need not last.
@@ -21,7 +22,7 @@ func (c *check) askDRBD(ctx context.Context) {
 		return
 	}
 	if c.role.promoted {
-		if config, _ := c.ask(ctx, nil, nil, "drbdadm", "-c", c.param("drbdconf", "/etc/drbd.conf"), "dump", c.param("drbd_resource", "")); lateUnfence.Get().MatchString(config) {
+		if config, _ := c.ask(ctx, nil, nil, "drbdadm", "-c", c.param("drbdconf", "/etc/drbd.conf"), "dump", c.param("drbd_resource", "")); lateUnfence().MatchString(config) {
 			c.problem(finding.WrongDRBDHandler, "rename the handler to unfence-peer on both nodes",
 				"crm-unfence-peer is the handler after-resync-target, so a link that fails twice in a row can leave outdated data free to be promoted")
 		}

@@ -3,16 +3,18 @@ package readiness
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
-
-	"github.com/quorate/quorate/pkg/sys/lazyre"
+	"sync"
 )
 
 var (
-	assignment = lazyre.Pattern{Expr: `^(\s*)(?:export )?([A-Za-z_]\w*)=(.*)`}
-	sourcing   = lazyre.Pattern{Expr: `(?:^|&&|then|;)\s*(?:\.|source)\s+([^\s;]+)`}
+	assignment = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(\s*)(?:export )?([A-Za-z_]\w*)=(.*)`) })
+	sourcing   = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?:^|&&|then|;)\s*(?:\.|source)\s+([^\s;]+)`) })
 	// silentExit matches a line with which an init script succeeds at every action if a file is missing.
-	silentExit = lazyre.Pattern{Expr: `^(?:test|\[) -[efrsxd] (\S+)(?: \])? \|\| exit 0\s*$`}
+	silentExit = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(?:test|\[) -[efrsxd] (\S+)(?: \])? \|\| exit 0\s*$`)
+	})
 )
 
 // shellVariables are those of a script whose values are known without running it.
@@ -34,7 +36,7 @@ func (v shellVariables) expand(word string) string {
 // assign follows a line if it sets a variable. One that is indented or compound may depend on a condition.
 func (v shellVariables) assign(line string) {
 	line, _, _ = strings.Cut(strings.TrimRight(line, "\n"), " #")
-	if m := assignment.Get().FindStringSubmatch(line); m != nil && m[1] == "" {
+	if m := assignment().FindStringSubmatch(line); m != nil && m[1] == "" {
 		v[m[2]] = v.expand(strings.TrimSpace(m[3]))
 	} else if !strings.HasPrefix(strings.TrimSpace(line), "#") {
 		for name := range v {
@@ -55,11 +57,11 @@ func (v shellVariables) load(file string) {
 func preconditions(script string) (files []string) {
 	v := shellVariables{}
 	for line := range strings.Lines(script) {
-		if m := silentExit.Get().FindStringSubmatch(line); m != nil {
+		if m := silentExit().FindStringSubmatch(line); m != nil {
 			if file := v.expand(m[1]); filepath.IsAbs(file) {
 				files = append(files, file)
 			}
-		} else if m := sourcing.Get().FindStringSubmatch(line); m != nil && !strings.HasPrefix(strings.TrimSpace(line), "#") {
+		} else if m := sourcing().FindStringSubmatch(line); m != nil && !strings.HasPrefix(strings.TrimSpace(line), "#") {
 			if file := v.expand(m[1]); filepath.IsAbs(file) {
 				v.load(file)
 			} else {

@@ -6,12 +6,13 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/pkg/finding"
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 // maxSetupPaths bounds the paths that are compared for one resource.
@@ -19,9 +20,13 @@ const maxSetupPaths = 60
 
 var (
 	// creates matches the directives for what a service makes itself, so that only a node which has run it has it.
-	creates = lazyre.Pattern{Expr: `log|pid|cache|te?mp|lock|sock|state|lease|journal|dump|stat|mutex|store|spool|archive|trigger`}
+	creates = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`log|pid|cache|te?mp|lock|sock|state|lease|journal|dump|stat|mutex|store|spool|archive|trigger`)
+	})
 	// opensAsRoot matches the directives for what a server reads before it gives up root.
-	opensAsRoot = lazyre.Pattern{Expr: `include|load|ssl|tls|cert|key|serverroot|typesconfig|magic|geoip|maxmind|rewritemap|modsec`}
+	opensAsRoot = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`include|load|ssl|tls|cert|key|serverroot|typesconfig|magic|geoip|maxmind|rewritemap|modsec`)
+	})
 	// transientDirs hold what is made at run time or is the kernel's.
 	transientDirs = strings.Fields("/run /var/run /var/lock /dev /proc /sys /tmp /var/tmp /var/log /var/cache /var/spool")
 	// servesFrom are the directives that name a directory of pages.
@@ -39,10 +44,10 @@ func (c *check) describePaths(t *tree, family string) {
 	for _, st := range slices.Concat(roots, t.statements) {
 		directive, as := st.words[0], worker
 		// These name URLs and patterns, or a directory that need not be used.
-		if st.conditional || creates.Get().MatchString(directive) || directive == "location" || strings.Contains(directive, "icon") || directive[0] == '<' {
+		if st.conditional || creates().MatchString(directive) || directive == "location" || strings.Contains(directive, "icon") || directive[0] == '<' {
 			continue
 		}
-		if isProxy(family) && opensAsRoot.Get().MatchString(directive) {
+		if isProxy(family) && opensAsRoot().MatchString(directive) {
 			as = account{}
 		}
 		for _, word := range st.words[1:] {

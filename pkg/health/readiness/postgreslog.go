@@ -2,10 +2,11 @@ package readiness
 
 import (
 	"path/filepath"
+	"regexp"
 	"strings"
+	"sync"
 
 	"github.com/quorate/quorate/pkg/finding"
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 // explainDeath quotes the log of a PostgreSQL replica that is down because its recovery has failed. The agents give no reason.
@@ -30,8 +31,10 @@ func (c *check) explainDeath(data string) {
 }
 
 var (
-	recoveryEnded = lazyre.Pattern{Expr: `LOG:  startup process \(PID (\d+)\) (exited|was terminated)`}
-	fatalLine     = lazyre.Pattern{Expr: `\[(\d+)\].*?\b((?:FATAL|PANIC):  .*)`}
+	recoveryEnded = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`LOG:  startup process \(PID (\d+)\) (exited|was terminated)`)
+	})
+	fatalLine = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\[(\d+)\].*?\b((?:FATAL|PANIC):  .*)`) })
 )
 
 // recoveryFailure returns the last words of the startup process, if the last run in a log ended with it.
@@ -39,9 +42,9 @@ var (
 func recoveryFailure(log string) (why string) {
 	said := map[string]string{}
 	for line := range strings.Lines(log) {
-		if m := fatalLine.Get().FindStringSubmatch(line); m != nil {
+		if m := fatalLine().FindStringSubmatch(line); m != nil {
 			said[m[1]] = m[2]
-		} else if m := recoveryEnded.Get().FindStringSubmatch(line); m != nil {
+		} else if m := recoveryEnded().FindStringSubmatch(line); m != nil {
 			why = said[m[1]]
 		} else if strings.Contains(line, "LOG:  starting PostgreSQL") || strings.Contains(line, "LOG:  database system is ready") {
 			why = ""

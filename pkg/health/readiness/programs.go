@@ -3,12 +3,13 @@ package readiness
 import (
 	"os/user"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 
 	"github.com/quorate/quorate/pkg/finding"
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 	"github.com/quorate/quorate/pkg/sys/runnable"
 )
 
@@ -47,8 +48,12 @@ func (c *check) needRunnable(file string) {
 }
 
 var (
-	interpreters = lazyre.Pattern{Expr: `^(python|perl|ruby|php|node|nodejs|bash|sh|dash|lua)[\d.]*$`}
-	configNames  = lazyre.Pattern{Expr: `^/etc/|\.(conf|cfg|cnf|ini|ya?ml|toml|properties|jar)$`}
+	interpreters = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(python|perl|ruby|php|node|nodejs|bash|sh|dash|lua)[\d.]*$`)
+	})
+	configNames = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^/etc/|\.(conf|cfg|cnf|ini|ya?ml|toml|properties|jar)$`)
+	})
 )
 
 // needArguments checks the script and the configuration files that a command line names.
@@ -62,9 +67,9 @@ func (c *check) needArguments(command []string, as account) {
 		case strings.ContainsAny(command[i], "<>|;&"):
 			return // the rest is for a shell
 		case !filepath.IsAbs(path) || strings.ContainsAny(path, "%$\"'`\\*?[{:,"):
-		case i == 1 && path == command[i] && interpreters.Get().MatchString(filepath.Base(command[0])):
+		case i == 1 && path == command[i] && interpreters().MatchString(filepath.Base(command[0])):
 			c.needAccess(path, c.needPath("script", path), as, mayRead)
-		case configNames.Get().MatchString(path):
+		case configNames().MatchString(path):
 			c.expectPath("file", path, as)
 		}
 	}

@@ -3,13 +3,14 @@ package readiness
 import (
 	"context"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 
 	"github.com/quorate/quorate/pkg/finding"
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 // judgePromotion looks for settings that do no harm on a PostgreSQL standby and make it useless as the primary.
@@ -105,18 +106,18 @@ func (c *check) isNodeName(name string) bool {
 }
 
 var (
-	syncCount = lazyre.Pattern{Expr: `(?i)^\s*(?:any|first)?\s*(\d+)\s*\(`}
-	syncName  = lazyre.Pattern{Expr: `"(?:[^"]|"")*"|[^\s,()"]+`}
+	syncCount = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?i)^\s*(?:any|first)?\s*(\d+)\s*\(`) })
+	syncName  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`"(?:[^"]|"")*"|[^\s,()"]+`) })
 )
 
 // syncStandbys reads synchronous_standby_names: commits wait for need standbys with one of these names.
 func syncStandbys(setting string) (need int, names []string) {
 	need = 1
-	if m := syncCount.Get().FindStringSubmatch(setting); m != nil {
+	if m := syncCount().FindStringSubmatch(setting); m != nil {
 		need, _ = strconv.Atoi(m[1])
 		setting = setting[len(m[0]):]
 	}
-	for _, name := range syncName.Get().FindAllString(setting, -1) {
+	for _, name := range syncName().FindAllString(setting, -1) {
 		if name[0] == '"' {
 			name = strings.ReplaceAll(name[1:len(name)-1], `""`, `"`)
 		}

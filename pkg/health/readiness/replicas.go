@@ -5,11 +5,12 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/quorate/quorate/pkg/finding"
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 // askRedis asks as the agent does: through the socket, with the password of the configuration.
@@ -169,7 +170,7 @@ func (c *check) askMariaDB(ctx context.Context) {
 }
 
 // quotedData is the part of an error of the SQL thread that may show rows or statements.
-var quotedData = lazyre.Pattern{Expr: `(?s)(Query:|entry '|value:? '|near ').*`}
+var quotedData = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?s)(Query:|entry '|value:? '|near ').*`) })
 
 // mariaDBFault says why a replica with this status does not replicate. final tells that it will not recover by itself.
 func mariaDBFault(status map[string]string) (why string, final bool) {
@@ -177,7 +178,7 @@ func mariaDBFault(status map[string]string) (why string, final bool) {
 	const accessDenied = "1045"
 	switch io, sql := status["Slave_IO_Running"], status["Slave_SQL_Running"]; {
 	case sql != "Yes" && failed("SQL"):
-		return "its SQL thread has stopped with error " + status["Last_SQL_Errno"] + ": " + quotedData.Get().ReplaceAllString(status["Last_SQL_Error"], "..."), true
+		return "its SQL thread has stopped with error " + status["Last_SQL_Errno"] + ": " + quotedData().ReplaceAllString(status["Last_SQL_Error"], "..."), true
 	case io != "Yes" && failed("IO"):
 		return "its I/O thread has error " + status["Last_IO_Errno"] + ": " + status["Last_IO_Error"], io == "No" || status["Last_IO_Errno"] == accessDenied
 	case status["Last_IO_Errno"] == "":

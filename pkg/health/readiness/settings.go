@@ -1,17 +1,17 @@
 package readiness
 
 import (
+	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/quorate/quorate/pkg/sys/lazyre"
+	"sync"
 )
 
 var (
 	// settingName leaves out most of what is data, such as a key or a hash in a list.
-	settingName = lazyre.Pattern{Expr: `^!?[A-Za-z_]{2}[A-Za-z_.-]*(\d{1,3}[A-Za-z_.-]*)?$`}
+	settingName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^!?[A-Za-z_]{2}[A-Za-z_.-]*(\d{1,3}[A-Za-z_.-]*)?$`) })
 	// dataSection matches the start of a block of nginx whose lines begin with values.
-	dataSection = lazyre.Pattern{Expr: `^(map|geo|types|split_clients|charset_map)\b.*\{$`}
+	dataSection = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(map|geo|types|split_clients|charset_map)\b.*\{$`) })
 )
 
 // settingLines adds the lines of a file to those of their settings. It returns no word that may be a value,
@@ -39,7 +39,7 @@ func settingLines(into map[string]string, text, family string) {
 				name = strings.ReplaceAll(strings.TrimSpace(name), " ", "_")
 			}
 			// Only these have settings without a value.
-			if len(name) > 64 || !settingName.Get().MatchString(name) || i < 0 && family != "mysql" && family != "dnsmasq" {
+			if len(name) > 64 || !settingName().MatchString(name) || i < 0 && family != "mysql" && family != "dnsmasq" {
 				name = ""
 			} else if family == "mysql" {
 				name = strings.ReplaceAll(name, "-", "_")
@@ -51,7 +51,7 @@ func settingLines(into map[string]string, text, family string) {
 		braces := slices.Contains([]string{"nginx", "named", "dhcpd"}, family)
 		continued = strings.HasSuffix(line, `\`) || braces && !strings.ContainsAny(line[len(line)-1:], ";{}")
 		quoted = quoted != (strings.Count(line, `"`)%2 == 1 || family == "" && strings.Count(line, "'")%2 == 1)
-		data = data && line != "}" || family == "nginx" && dataSection.Get().MatchString(line)
+		data = data && line != "}" || family == "nginx" && dataSection().MatchString(line)
 	}
 }
 

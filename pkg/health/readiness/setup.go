@@ -6,13 +6,14 @@ import (
 	"fmt"
 	"net/netip"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health/firewall"
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 // These bound what a status carries for the comparison of nodes.
@@ -200,7 +201,7 @@ func (c *check) describePorts(ctx context.Context, family string) {
 	c.Setup.Unreachable = served > 0 && len(c.Setup.Shut) == served && len(ports) <= 16 && !slices.Contains(ports, 53) && c.aloneAtAddress()
 }
 
-var versionNumber = lazyre.Pattern{Expr: `(?:Ver |v=|\(PostgreSQL\) )(\d+)\.(\d+)`}
+var versionNumber = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?:Ver |v=|\(PostgreSQL\) )(\d+)\.(\d+)`) })
 
 // describeVersion asks the database servers only. What an older version of another lacks, its test finds.
 func (c *check) describeVersion(ctx context.Context, s *service, family string) {
@@ -221,7 +222,7 @@ func (c *check) describeVersion(ctx context.Context, s *service, family string) 
 		args = []string{program, "--no-defaults", "--version"}
 	}
 	output, _ := c.command(ctx, nil, args...)
-	if m := versionNumber.Get().FindStringSubmatch(output); m != nil {
+	if m := versionNumber().FindStringSubmatch(output); m != nil {
 		for _, text := range m[1 : 1+numbers] {
 			n, _ := strconv.Atoi(text)
 			c.Setup.Version = append(c.Setup.Version, n)

@@ -7,12 +7,13 @@ import (
 	"encoding/pem"
 	"net/url"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/quorate/quorate/pkg/finding"
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 // untested has, by service, the directives that name something which its start needs and its
@@ -99,13 +100,13 @@ func (c *check) needNamed(kind, directive, value string) {
 	}
 }
 
-var leadsToPort = lazyre.Pattern{Expr: `(?im)^\s*(listen\s|serverroot\s|include\w*\s+"?/)`}
+var leadsToPort = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?im)^\s*(listen\s|serverroot\s|include\w*\s+"?/)`) })
 
 // needStatusPort checks that Apache listens where its agent's monitor will ask.
 func (c *check) needStatusPort(config string, t *tree) {
 	assumed := ""
 	// Without ServerRoot the script follows no relative Include, as that of Debian's ports.conf, and asks port 80.
-	if c.real.Class == "ocf" && c.script != "" && c.param("testconffile", "") == "" && !leadsToPort.Get().MatchString(readText(config)) {
+	if c.real.Class == "ocf" && c.script != "" && c.param("testconffile", "") == "" && !leadsToPort().MatchString(readText(config)) {
 		assumed = "http://localhost"
 	}
 	u, err := url.Parse(c.param("statusurl", assumed))

@@ -4,12 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/lvs/ipvs"
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 var errNoPort = errors.New("the port is missing")
@@ -19,8 +20,10 @@ var forwards = map[string]ipvs.Forward{"gate": ipvs.Route, "masq": ipvs.Masq, "i
 
 // Parts of a line of a server.
 var (
-	quoted    = lazyre.Pattern{Expr: `"((?:[^"\\]|\\.)*)"(?:\s*,?\s*"((?:[^"\\]|\\.)*)")?`}
-	threshold = lazyre.Pattern{Expr: `"?<([lu]):(\d+)>"?`}
+	quoted = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`"((?:[^"\\]|\\.)*)"(?:\s*,?\s*"((?:[^"\\]|\\.)*)")?`)
+	})
+	threshold = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`"?<([lu]):(\d+)>"?`) })
 )
 
 // maxRange bounds a range of addresses.
@@ -41,7 +44,7 @@ func (p *parser) servers(line value, v *Virtual, check plan) []Real {
 	const usage = "write ADDRESS[:PORT] gate|masq|ipip [WEIGHT]"
 	rest := line.text
 	tmpl := Real{Line: line.line, Destination: ipvs.Destination{Forward: ipvs.Route, Weight: 1}}
-	for _, m := range threshold.Get().FindAllStringSubmatch(rest, -1) {
+	for _, m := range threshold().FindAllStringSubmatch(rest, -1) {
 		n, err := strconv.ParseUint(m[2], 10, 32)
 		if err != nil {
 			return bad("", "%s is not a number of connections", m[2])
@@ -52,9 +55,9 @@ func (p *parser) servers(line value, v *Virtual, check plan) []Real {
 			tmpl.Upper = uint32(n)
 		}
 	}
-	rest = threshold.Get().ReplaceAllString(rest, "")
+	rest = threshold().ReplaceAllString(rest, "")
 	var request, receive *string
-	if m := quoted.Get().FindStringSubmatchIndex(rest); m != nil {
+	if m := quoted().FindStringSubmatchIndex(rest); m != nil {
 		r := rest[m[2]:m[3]]
 		request = &r
 		if m[4] >= 0 {

@@ -4,14 +4,15 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
+	"sync"
 
 	"github.com/quorate/quorate/pkg/sys/bounded"
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 // called is a program in a script, by its path.
-var called = lazyre.Pattern{Expr: "(?:^|[\\s;&|(`])((?:/[\\w.-]+)*/s?bin/([\\w.-]+))"}
+var called = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile("(?:^|[\\s;&|(`])((?:/[\\w.-]+)*/s?bin/([\\w.-]+))") })
 
 // calls says, before the alert is wanted, that a script calls programs where nothing is
 // which are installed elsewhere. It takes what find returns.
@@ -42,7 +43,7 @@ func moved(script, bin string) (out [][2]string) {
 		if strings.HasPrefix(strings.TrimSpace(line), "#") {
 			continue
 		}
-		for _, m := range called.Get().FindAllStringSubmatch(line, -1) {
+		for _, m := range called().FindAllStringSubmatch(line, -1) {
 			here := filepath.Join(bin, m[2])
 			if _, err := os.Stat(m[1]); err == nil {
 				continue

@@ -2,9 +2,9 @@ package mon
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
-
-	"github.com/quorate/quorate/pkg/sys/lazyre"
+	"sync"
 )
 
 // Depend is a condition on other services: GROUP:SERVICE with !, && and ||, which Perl
@@ -26,7 +26,9 @@ type node struct {
 	args []node
 }
 
-var tokens = lazyre.Pattern{Expr: `\s*(&&|\|\||[!()]|[\w.-]+:[\w.-]+|and\b|or\b|not\b|\S+)`}
+var tokens = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`\s*(&&|\|\||[!()]|[\w.-]+:[\w.-]+|and\b|or\b|not\b|\S+)`)
+})
 
 // parser reads one expression.
 type dependParser struct {
@@ -38,7 +40,7 @@ type dependParser struct {
 // ParseDepend reads a condition in a watch of the group self, which SELF stands for.
 func ParseDepend(text, self string) (*Depend, error) {
 	p := &dependParser{self: self}
-	for _, m := range tokens.Get().FindAllStringSubmatch(text, -1) {
+	for _, m := range tokens().FindAllStringSubmatch(text, -1) {
 		w := m[1]
 		if long, ok := map[string]string{"and": "&&", "or": "||", "not": "!"}[w]; ok {
 			w = long

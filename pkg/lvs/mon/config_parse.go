@@ -4,13 +4,14 @@ import (
 	"bytes"
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/sys/bounded"
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 // Defaults of the file.
@@ -46,9 +47,9 @@ func (p *parser) say(s diag.Severity, remedy, format string, args ...any) {
 func (p *parser) bad(remedy, format string, args ...any) { p.say(diag.Error, remedy, format, args...) }
 
 var (
-	variable = lazyre.Pattern{Expr: `^(\w+)\s*=\s*(.*)$`}
-	envName  = lazyre.Pattern{Expr: `^[A-Z_][A-Z0-9_]*=`}
-	tag      = lazyre.Pattern{Expr: `^[\w.-]+$`}
+	variable = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(\w+)\s*=\s*(.*)$`) })
+	envName  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Z_][A-Z0-9_]*=`) })
+	tag      = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[\w.-]+$`) })
 )
 
 // Load reads a file. The error is that of reading, or the refusal of its text.
@@ -106,10 +107,10 @@ func (p *parser) statement(line string) {
 	case word == "hostgroup" || word == "watch" || word == "view":
 		p.group, p.watch, p.service, p.rules = "", nil, nil, nil
 		p.define(word, rest)
-	case p.service != nil && envName.Get().MatchString(line):
+	case p.service != nil && envName().MatchString(line):
 		p.service.Env = append(p.service.Env, line)
-	case variable.Get().MatchString(line):
-		m := variable.Get().FindStringSubmatch(line)
+	case variable().MatchString(line):
+		m := variable().FindStringSubmatch(line)
 		if err := p.global(m[1], strings.TrimSpace(m[2])); err != nil {
 			p.bad("", "%s = %s: %v", m[1], m[2], err)
 		}
@@ -129,7 +130,7 @@ func (p *parser) statement(line string) {
 // define begins a hostgroup or a watch.
 func (p *parser) define(word, rest string) {
 	name, rest, _ := strings.Cut(rest, " ")
-	if !tag.Get().MatchString(name) {
+	if !tag().MatchString(name) {
 		p.bad("use letters, digits, dots, dashes and underscores", "%s: %q is no name of a group", word, name)
 		return
 	}

@@ -3,13 +3,14 @@ package mon
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/quorate/quorate/pkg/config/diag"
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 // inside reads a line of a watch.
@@ -19,7 +20,7 @@ func (p *parser) inside(word, rest string) {
 		p.bad("put it below a line with watch", "%s belongs to no watch", word)
 		return
 	case word == "service":
-		if !tag.Get().MatchString(rest) {
+		if !tag().MatchString(rest) {
 			p.bad("write service NAME", "%q is no name of a service", rest)
 		}
 		if slices.ContainsFunc(p.watch.Services, func(s *Service) bool { return s.Name == rest }) {
@@ -116,7 +117,7 @@ func (p *parser) ofService(word, rest string) (known bool, err error) {
 		}
 	case "period":
 		p.rules = &Rules{Line: p.line, Text: rest, Label: rest}
-		if m := label.Get().FindStringSubmatch(rest); m != nil {
+		if m := label().FindStringSubmatch(rest); m != nil {
 			p.rules.Label, rest = m[1], m[2]
 		}
 		if i := slices.IndexFunc(s.Rules, func(r *Rules) bool { return r.Label == p.rules.Label }); i >= 0 {
@@ -130,7 +131,7 @@ func (p *parser) ofService(word, rest string) (known bool, err error) {
 	return true, err
 }
 
-var label = lazyre.Pattern{Expr: `^([A-Za-z_]\w*):\s*(.*)$`}
+var label = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^([A-Za-z_]\w*):\s*(.*)$`) })
 
 // ofRules reads a line of a period.
 func (p *parser) ofRules(r *Rules, word, rest string) (known bool, err error) {
@@ -180,7 +181,7 @@ func (p *parser) ofRules(r *Rules, word, rest string) (known bool, err error) {
 }
 
 // glued is a keyword that the line before has swallowed, with its last word.
-var glued = lazyre.Pattern{Expr: `^(.*?)(startupalert|upalert|alert)$`}
+var glued = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(.*?)(startupalert|upalert|alert)$`) })
 
 // alerts reads "PROGRAM ARGUMENTS", and adds it to the period. Where the next alert has
 // run into the line, both are read, with a word.
@@ -211,7 +212,7 @@ func (p *parser) alerts(rest string, r *Rules, word string) ([]Alert, error) {
 	var next []string
 	var keyword string
 	for i := 0; i+1 < len(words); i++ {
-		if m := glued.Get().FindStringSubmatch(words[i]); m != nil && strings.HasSuffix(words[i+1], ".alert") {
+		if m := glued().FindStringSubmatch(words[i]); m != nil && strings.HasSuffix(words[i+1], ".alert") {
 			keyword, next = m[2], words[i+1:]
 			if words = words[:i]; m[1] != "" {
 				words = append(slices.Clone(words), m[1])

@@ -5,15 +5,16 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/auth/mask"
 	"github.com/quorate/quorate/pkg/config/agentmeta"
 	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/edit/clusterfile"
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 const (
@@ -26,7 +27,7 @@ const (
 // probe is a reference that identifies the ith secret of a file.
 func probe(i int) string { return fmt.Sprint("env://IMPORTED_", i) }
 
-var anyProbe = lazyre.Pattern{Expr: clusterfile.IsSecret + `env://IMPORTED_\d+`}
+var anyProbe = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(clusterfile.IsSecret + `env://IMPORTED_\d+`) })
 
 // referToFiles replaces cib:// by a reference to a file wherever apply reads one, and says what to fill in.
 func referToFiles(ctx context.Context, text string, live *cib.Element, catalog *agentmeta.Catalog) (_ string, notes []string) {
@@ -81,7 +82,7 @@ func secretsOf(ctx context.Context, text string, catalog *agentmeta.Catalog) []c
 		lines := strings.Split(text, "\n")
 		for _, d := range refused {
 			if d.Line > 0 && d.Line <= len(lines) {
-				lines[d.Line-1] = anyProbe.Get().ReplaceAllString(lines[d.Line-1], inCIB)
+				lines[d.Line-1] = anyProbe().ReplaceAllString(lines[d.Line-1], inCIB)
 			}
 		}
 		if fewer := strings.Join(lines, "\n"); fewer != text {

@@ -71,7 +71,7 @@ func FuzzSplit(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, line string) {
 		line = strings.TrimSpace(line)
-		if got, want := split(line), token.Get().FindAllString(withoutComment(line), -1); !slices.Equal(got, want) {
+		if got, want := split(line), token().FindAllString(withoutComment(line), -1); !slices.Equal(got, want) {
 			t.Errorf("%q, not %q", got, want)
 		}
 	})

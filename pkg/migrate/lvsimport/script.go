@@ -5,14 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"unicode"
 	"unicode/utf8"
 
 	"github.com/quorate/quorate/pkg/lvs"
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 	"github.com/quorate/quorate/pkg/sys/shell"
 )
 
@@ -80,7 +81,7 @@ func (k *keepalived) script(s *statement, account []string, isCheck bool) *comma
 	} else if err != nil {
 		s.remark(Warning, "on this machine, %v. keepalived disables such a script, but the import keeps it: repair it on every node, or remove it", err)
 	}
-	if i := slices.IndexFunc(words[1:], shellOperator.Get().MatchString); i >= 0 {
+	if i := slices.IndexFunc(words[1:], shellOperator().MatchString); i >= 0 {
 		s.remark(Warning, "%q is an argument of %s, as under keepalived, which uses no shell; for a shell write /bin/sh -c '...'", words[1+i], words[0])
 	}
 	lines, fate := scriptLines(words), Warning
@@ -94,7 +95,7 @@ func (k *keepalived) script(s *statement, account []string, isCheck bool) *comma
 	case i < 0:
 	case !isCheck:
 		s.remark(Warning, "%s looks for keepalived, which will be gone; remove that part", lines[i].where)
-	case i == 0 && !separator.Get().MatchString(lines[0].text):
+	case i == 0 && !separator().MatchString(lines[0].text):
 		s.remark(Warning, "the command looks for keepalived and would fail once that is gone, so it is left out")
 		return nil
 	default:
@@ -131,7 +132,7 @@ func (k *keepalived) account(s *statement, named []string) (user, group string) 
 	return "root", ""
 }
 
-var shellOperator = lazyre.Pattern{Expr: `^(\|\|?|&&?|;|[12&]?>>?(/.*|&[12])?|<)$`}
+var shellOperator = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(\|\|?|&&?|;|[12&]?>>?(/.*|&[12])?|<)$`) })
 
 // scriptWords returns the program and arguments of a script as it is written in the file.
 // keepalived reads quotes and escapes twice: for the line, and then for the script.
@@ -179,11 +180,11 @@ func unescapedWords(text string) (words []string, err error) {
 	return words, nil
 }
 
-var escapedNumber = lazyre.Pattern{Expr: `^(?:([0-7]{1,3})|x([0-9a-fA-F]{1,2}))`}
+var escapedNumber = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(?:([0-7]{1,3})|x([0-9a-fA-F]{1,2}))`) })
 
 // escaped reads what follows a backslash.
 func escaped(text string) (c byte, rest string) {
-	if m := escapedNumber.Get().FindStringSubmatch(text); m != nil {
+	if m := escapedNumber().FindStringSubmatch(text); m != nil {
 		base := 8
 		if m[2] != "" {
 			base = 16

@@ -4,12 +4,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/quorate/quorate/pkg/sys/bounded"
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 	"github.com/quorate/quorate/pkg/sys/runnable"
 )
 
@@ -24,26 +25,30 @@ const theDaemon = `(\bk|\[k\])eepalived(\.pid|\.service|[^\w/.-]|$)`
 
 // These match the usual commands that start, stop or signal keepalived, and those that ask whether it runs.
 var (
-	controlling = lazyre.Pattern{Expr: `\bsystemctl\b[^;|&]*\b(stop|kill|start|restart)\b[^;|&]*\bkeepalived\b|\bkeepalived(\.service)?\s+(stop|start|restart)\b|\b(p?kill|killall)\s[^;&]*` + theDaemon + `|\bkeepalived\b.*\bxargs\s+kill\b`}
-	looking     = lazyre.Pattern{Expr: `\b(pidof|pgrep|p?kill|killall|check_procs|ps|systemctl\b[^;|&]*\b(is-active|status|show))\s([^;|&>]*\|[^;|&>]+)*?[^;|&>]*` + theDaemon + `|\bkeepalived\s+status\b|\bkeepalived\.pid\b`}
-	signalZero  = lazyre.Pattern{Expr: `kill(all)?\s+(-q\s+)?(-s\s*|-)0\s`}
-	separator   = lazyre.Pattern{Expr: `;|&&|\|\|`}
-	comment     = lazyre.Pattern{Expr: `(^|\s)#.*`}
-	assignment  = lazyre.Pattern{Expr: `\b(\w+)=["']?keepalived(\.service)?["']?(\s|;|$)`}
-	variable    = lazyre.Pattern{Expr: `\$(\w+|\{\w+\})`}
+	controlling = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`\bsystemctl\b[^;|&]*\b(stop|kill|start|restart)\b[^;|&]*\bkeepalived\b|\bkeepalived(\.service)?\s+(stop|start|restart)\b|\b(p?kill|killall)\s[^;&]*` + theDaemon + `|\bkeepalived\b.*\bxargs\s+kill\b`)
+	})
+	looking = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`\b(pidof|pgrep|p?kill|killall|check_procs|ps|systemctl\b[^;|&]*\b(is-active|status|show))\s([^;|&>]*\|[^;|&>]+)*?[^;|&>]*` + theDaemon + `|\bkeepalived\s+status\b|\bkeepalived\.pid\b`)
+	})
+	signalZero = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`kill(all)?\s+(-q\s+)?(-s\s*|-)0\s`) })
+	separator  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`;|&&|\|\|`) })
+	comment    = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(^|\s)#.*`) })
+	assignment = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\b(\w+)=["']?keepalived(\.service)?["']?(\s|;|$)`) })
+	variable   = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\$(\w+|\{\w+\})`) })
 )
 
 func controls(command string) bool {
-	return controlling.Get().MatchString(command) && !signalZero.Get().MatchString(command)
+	return controlling().MatchString(command) && !signalZero().MatchString(command)
 }
 
 func (l scriptLine) controlsKeepalived() bool {
-	return slices.ContainsFunc(separator.Get().Split(l.text, -1), controls)
+	return slices.ContainsFunc(separator().Split(l.text, -1), controls)
 }
 
 func (l scriptLine) looksForKeepalived() bool {
-	return slices.ContainsFunc(separator.Get().Split(l.text, -1), func(command string) bool {
-		return looking.Get().MatchString(command) && !controls(command)
+	return slices.ContainsFunc(separator().Split(l.text, -1), func(command string) bool {
+		return looking().MatchString(command) && !controls(command)
 	})
 }
 
@@ -67,7 +72,7 @@ func scriptLines(words []string) []scriptLine {
 		// These are the variables whose value is keepalived.
 		names := map[string]bool{strconv.Itoa(slices.Index(args, "keepalived")): true}
 		expand := func(line string) string {
-			return variable.Get().ReplaceAllStringFunc(line, func(v string) string {
+			return variable().ReplaceAllStringFunc(line, func(v string) string {
 				if names[strings.Trim(v, "${}")] {
 					return "keepalived"
 				}
@@ -75,8 +80,8 @@ func scriptLines(words []string) []scriptLine {
 			})
 		}
 		for i, line := range strings.Split(string(text), "\n") {
-			line = expand(comment.Get().ReplaceAllString(line, ""))
-			for _, m := range assignment.Get().FindAllStringSubmatch(line, -1) {
+			line = expand(comment().ReplaceAllString(line, ""))
+			for _, m := range assignment().FindAllStringSubmatch(line, -1) {
 				names[m[1]] = true
 			}
 			if line = expand(line); strings.Contains(line, "eepalived") {

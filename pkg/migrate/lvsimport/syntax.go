@@ -6,12 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/sys/bounded"
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 // reader reads the syntax of keepalived.conf: statements, blocks, includes, $parameters
@@ -36,11 +37,13 @@ const (
 )
 
 var (
-	definition = lazyre.Pattern{Expr: `(?s)^\$(\w+)=(.*)$`}
-	parameter  = lazyre.Pattern{Expr: `\$\{\w+\}|\$\w+`}
-	condition  = lazyre.Pattern{Expr: `^@(\^?)(\S*)\s*(.*)$`}
+	definition = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?s)^\$(\w+)=(.*)$`) })
+	parameter  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\$\{\w+\}|\$\w+`) })
+	condition  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^@(\^?)(\S*)\s*(.*)$`) })
 	// token is a comment, a quoted string, a brace, a word, or a quote that is not closed.
-	token = lazyre.Pattern{Expr: `[#!].*|"(?:[^"\\]|\\.)*"|'[^']*'|[{}]|(?:\{[\w,]+\}|[^\s\p{Zs}{}"#!])+|"`}
+	token = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`[#!].*|"(?:[^"\\]|\\.)*"|'[^']*'|[{}]|(?:\{[\w,]+\}|[^\s\p{Zs}{}"#!])+|"`)
+	})
 )
 
 func newReader(configID string) *reader {
@@ -73,7 +76,7 @@ func (r *reader) readLines(file, text string) error {
 	}
 	for i := 0; i < len(lines); i++ {
 		n, line := i+1, strings.TrimSpace(lines[i])
-		if strings.HasSuffix(line, `\`) && definition.Get().MatchString(line) {
+		if strings.HasSuffix(line, `\`) && definition().MatchString(line) {
 			joined := []byte(line)
 			for ; bytes.HasSuffix(joined, []byte(`\`)) && i+1 < len(lines); i++ {
 				joined = append(joined[:len(joined)-1], "\n"+strings.TrimSpace(lines[i+1])...)
@@ -95,14 +98,14 @@ func (r *reader) readLine(file string, n int, line string, depth int) error {
 	if line == "" || line[0] == '#' || line[0] == '!' {
 		return nil
 	}
-	if m := condition.Get().FindStringSubmatch(line); m != nil {
+	if m := condition().FindStringSubmatch(line); m != nil {
 		if (m[2] == r.configID) == (m[1] == "^") {
 			r.skipped = append(r.skipped, Note{file, n, Dropped, "@" + m[1] + m[2], fmt.Sprintf("the line does not apply to %s (see --config-id)", r.configID)})
 			return nil
 		}
 		line = m[3]
 	}
-	if m := definition.Get().FindStringSubmatch(line); m != nil {
+	if m := definition().FindStringSubmatch(line); m != nil {
 		r.params[m[1]] = withoutComment(m[2])
 		return nil
 	}
@@ -130,7 +133,7 @@ func (r *reader) expand(line string) (expanded string, err error) {
 	if !strings.Contains(line, "$") {
 		return line, nil
 	}
-	expanded = parameter.Get().ReplaceAllStringFunc(line, func(use string) string {
+	expanded = parameter().ReplaceAllStringFunc(line, func(use string) string {
 		value, ok := r.params[strings.Trim(use, "${}")]
 		if !ok || err != nil {
 			return use
@@ -153,11 +156,11 @@ func split(line string) []string {
 	if strings.ContainsAny(line, "#!") {
 		line = withoutComment(line)
 	}
-	return token.Get().FindAllString(line, -1)
+	return token().FindAllString(line, -1)
 }
 
 func withoutComment(text string) string {
-	return strings.TrimSpace(token.Get().ReplaceAllStringFunc(text, func(t string) string {
+	return strings.TrimSpace(token().ReplaceAllStringFunc(text, func(t string) string {
 		if strings.IndexAny(t, "#!") == 0 {
 			return ""
 		}

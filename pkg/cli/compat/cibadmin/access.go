@@ -4,12 +4,13 @@ import (
 	"bytes"
 	"fmt"
 	"os/user"
+	"regexp"
 	"strings"
+	"sync"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
@@ -107,7 +108,9 @@ func markAccess(root *cib.Element, access map[*cib.Element]cib.Access) *cib.Elem
 }
 
 // tagLine is a line of a printed document that begins with a tag.
-var tagLine = lazyre.Pattern{Expr: `^( *)<(/?)(?:` + accessPrefix + `(writable|readable|denied):)?(.*)$`}
+var tagLine = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^( *)<(/?)(?:` + accessPrefix + `(writable|readable|denied):)?(.*)$`)
+})
 
 // Words and colours (ANSI) for the kinds of access.
 var (
@@ -121,14 +124,14 @@ func renderAccess(text []byte, colour bool) []byte {
 	var out bytes.Buffer
 	var open []string // the access of each element that is open
 	for i, line := range strings.SplitAfter(string(text), "\n") {
-		m := tagLine.Get().FindStringSubmatch(strings.TrimSuffix(line, "\n"))
+		m := tagLine().FindStringSubmatch(strings.TrimSuffix(line, "\n"))
 		if m == nil || strings.HasPrefix(m[4], "!--") {
 			out.WriteString(line)
 			continue
 		}
 		indent, closing, kind, rest := m[1], m[2], m[3], m[4]
 		if i == 0 {
-			rest = withoutNamespaces.Get().ReplaceAllString(rest, "")
+			rest = withoutNamespaces().ReplaceAllString(rest, "")
 		}
 		ends := closing != "" || strings.HasSuffix(rest, "/>") || strings.Contains(rest, "</")
 		switch {
@@ -157,4 +160,4 @@ func renderAccess(text []byte, colour bool) []byte {
 }
 
 // withoutNamespaces finds what markAccess adds to the first element.
-var withoutNamespaces = lazyre.Pattern{Expr: ` xmlns:` + accessPrefix + `[a-z]+="[^"]*"`}
+var withoutNamespaces = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(` xmlns:` + accessPrefix + `[a-z]+="[^"]*"`) })

@@ -3,7 +3,9 @@ package crm
 import (
 	"context"
 	"fmt"
+	"regexp"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -12,7 +14,6 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 // This file holds the commands about time: iso8601, which reads and prints
@@ -126,7 +127,7 @@ date and a duration, also when the duration ends.`,
 
 // attachedOffset matches a time with its offset directly behind it, which cib.ParseTime
 // ignores as Pacemaker does.
-var attachedOffset = lazyre.Pattern{Expr: `([T ][\d:.,]+)([+-][\d:]+)$`}
+var attachedOffset = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`([T ][\d:.,]+)([+-][\d:]+)$`) })
 
 func (f *isoFlags) run(t *compat.Tool) error {
 	now := time.Now().Truncate(time.Second)
@@ -170,7 +171,7 @@ func (f *isoFlags) run(t *compat.Tool) error {
 		shown = local.text(at)
 		print("Duration ends at", shown)
 	}
-	if want, err := cib.ParseTime(attachedOffset.Get().ReplaceAllString(f.expected, "$1 $2"), now); err == nil && want.Equal(at) {
+	if want, err := cib.ParseTime(attachedOffset().ReplaceAllString(f.expected, "$1 $2"), now); err == nil && want.Equal(at) {
 		return nil
 	}
 	if f.expected != "" && shown != "" && f.expected != shown {

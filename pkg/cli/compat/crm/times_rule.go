@@ -3,6 +3,8 @@ package crm
 import (
 	"context"
 	"errors"
+	"regexp"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -12,7 +14,6 @@ import (
 	"github.com/quorate/quorate/pkg/cli/compat"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 // Exit codes of a rule that is not in effect or about which nothing can be said.
@@ -186,7 +187,7 @@ func spanOf(e *cib.Element) cib.Span {
 
 // specRange is the form of a value of a <date_spec>: "2020", "2020-", "-2020" or
 // "2020-2030". What has another form says nothing.
-var specRange = lazyre.Pattern{Expr: `^\s*(\d*)(-?)(\d*)$`}
+var specRange = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\s*(\d*)(-?)(\d*)$`) })
 
 // specState compares a time with a <date_spec>, unit by unit; the first that does
 // not fit decides whether the rule is to come or is over.
@@ -197,7 +198,7 @@ func specState(spec *cib.Element, now time.Time) (int, string) {
 		now  int
 	}{{"years", now.Year()}, {"months", int(now.Month())}, {"monthdays", now.Day()}, {"hours", now.Hour()}, {"minutes", now.Minute()}, {"seconds", now.Second()},
 		{"yeardays", now.YearDay()}, {"weekyears", weekYear}, {"weeks", week}, {"weekdays", (int(now.Weekday())+6)%7 + 1}} {
-		m := specRange.Get().FindStringSubmatch(spec.Get(u.name))
+		m := specRange().FindStringSubmatch(spec.Get(u.name))
 		if m == nil {
 			continue
 		}

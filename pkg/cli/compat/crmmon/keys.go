@@ -3,8 +3,8 @@ package crmmon
 import (
 	"maps"
 	"math"
-
-	"github.com/quorate/quorate/pkg/sys/lazyre"
+	"regexp"
+	"sync"
 )
 
 const helpText = `Keys:
@@ -30,13 +30,13 @@ const (
 // ESC O.
 var sequences = map[string]byte{"A": 'k', "B": 'j', "5~": pageUp, "6~": pageDown, "H": toBegin, "1~": toBegin, "F": toEnd, "4~": toEnd}
 
-var sequence = lazyre.Pattern{Expr: `^\x1b[\[O]([0-9;]*[@-~])`}
+var sequence = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\x1b[\[O]([0-9;]*[@-~])`) })
 
 // typed returns the keys in what a terminal has sent; sequences that mean nothing
 // here are left out, so that none of their characters counts as a key.
 func typed(sent []byte) (keys []byte) {
 	for len(sent) > 0 {
-		if m := sequence.Get().FindSubmatch(sent); m != nil {
+		if m := sequence().FindSubmatch(sent); m != nil {
 			if k, ok := sequences[string(m[1])]; ok {
 				keys = append(keys, k)
 			}

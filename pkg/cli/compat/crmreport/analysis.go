@@ -6,15 +6,14 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-
-	"github.com/quorate/quorate/pkg/sys/lazyre"
+	"sync"
 )
 
 // maxLines bounds the lines of one file in the analysis; the file has them all.
 const maxLines = 1000
 
 // everyLine matches what is not empty.
-var everyLine = lazyre.Pattern{Expr: `\S`}
+var everyLine = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\S`) })
 
 // describe writes description.txt, what the report holds of whom, and
 // analysis.txt, what looks wrong in it.
@@ -73,7 +72,7 @@ func (c *call) analyse(out *strings.Builder, dir, path string, whole bool) error
 	defer f.Close()
 	wanted := c.wrong
 	if whole {
-		wanted = []*regexp.Regexp{everyLine.Get()}
+		wanted = []*regexp.Regexp{everyLine()}
 	}
 	lines, err := suspicious(f, wanted)
 	if err != nil || len(lines) == 0 {

@@ -3,11 +3,12 @@ package crmreport
 import (
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"strings"
+	"sync"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/auth/mask"
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 // Masker hides the values of secret variables.
@@ -33,11 +34,11 @@ func (m *Masker) Text(line string) string { return m.names.Text(line) }
 // and attributes that have one themselves.
 func (m *Masker) XML(e *cib.Element) *cib.Element { return mask.XML(m.names, e) }
 
-var jsonString = lazyre.Pattern{Expr: `"(?:\\.|[^"\\])*"`}
+var jsonString = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`"(?:\\.|[^"\\])*"`) })
 
 // jsonText masks inside the strings of a JSON document, so that it stays valid.
 func (m *Masker) jsonText(document []byte) []byte {
-	return jsonString.Get().ReplaceAllFunc(document, func(literal []byte) []byte {
+	return jsonString().ReplaceAllFunc(document, func(literal []byte) []byte {
 		var s string
 		_ = json.Unmarshal(literal, &s) // one that cannot be read becomes empty
 		literal, _ = json.Marshal(m.Text(s))

@@ -2,11 +2,11 @@ package crmreport
 
 import (
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
-
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 // period is what is asked about; both ends belong to it.
@@ -48,8 +48,12 @@ func parseTime(s string, now time.Time) (time.Time, error) {
 }
 
 var (
-	heartbeatTime = lazyre.Pattern{Expr: `^\S*\s?(\d{4}/\d\d/\d\d_\d\d:\d\d:\d\d)(?:\.\d+)?\s`}
-	isoTime       = lazyre.Pattern{Expr: `^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d:\d\d)(?:[.,]\d+)?(Z|[+-]\d\d:?\d\d)?`}
+	heartbeatTime = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^\S*\s?(\d{4}/\d\d/\d\d_\d\d:\d\d:\d\d)(?:\.\d+)?\s`)
+	})
+	isoTime = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d:\d\d)(?:[.,]\d+)?(Z|[+-]\d\d:?\d\d)?`)
+	})
 )
 
 // lineTime returns the time of a line of a log: in Heartbeat's form, in that of
@@ -57,11 +61,11 @@ var (
 // in ISO 8601; ok is false for a line without.
 func lineTime(line string, end time.Time) (t time.Time, ok bool) {
 	loc := end.Location()
-	if m := heartbeatTime.Get().FindStringSubmatch(line); m != nil {
+	if m := heartbeatTime().FindStringSubmatch(line); m != nil {
 		t, err := time.ParseInLocation("2006/01/02_15:04:05", m[1], loc)
 		return t, err == nil
 	}
-	if m := isoTime.Get().FindStringSubmatch(line); m != nil {
+	if m := isoTime().FindStringSubmatch(line); m != nil {
 		if m[3] == "" {
 			t, err := time.ParseInLocation(time.DateTime, m[1]+" "+m[2], loc)
 			return t, err == nil

@@ -1,13 +1,14 @@
 package crmsimulate
 
 import (
+	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli/compat/crmmon"
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 // extras are the sections about node attributes and failures that --show-attrs
@@ -132,10 +133,12 @@ func historyXML(_, line string) *cib.Element {
 }
 
 // failed reads the begin of a line about a failure in full.
-var failed = lazyre.Pattern{Expr: `^(\S+) on (\S+) '(.*?)' \((\d+)\): call=(-?\d+), status='(.*?)'`}
+var failed = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^(\S+) on (\S+) '(.*?)' \((\d+)\): call=(-?\d+), status='(.*?)'`)
+})
 
 // durations are written in milliseconds here.
-var durations = lazyre.Pattern{Expr: `queued=\S+, exec=\S+$`}
+var durations = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`queued=\S+, exec=\S+$`) })
 
 // failedOp returns the entry of the history that a line about a failure is
 // about, nil if there is none.
@@ -165,18 +168,18 @@ func milliseconds(op *cib.Element, name string) string {
 
 // failureText is a line about a failure with plain durations.
 func failureText(root *cib.Element, line string) string {
-	m := failed.Get().FindStringSubmatch(item(line))
+	m := failed().FindStringSubmatch(item(line))
 	if m == nil {
 		return line
 	}
 	if op := failedOp(root, m); op != nil {
-		return durations.Get().ReplaceAllLiteralString(line, "queued="+milliseconds(op, "queue-time")+"ms, exec="+milliseconds(op, "exec-time")+"ms")
+		return durations().ReplaceAllLiteralString(line, "queued="+milliseconds(op, "queue-time")+"ms, exec="+milliseconds(op, "exec-time")+"ms")
 	}
 	return line
 }
 
 func failureXML(root *cib.Element, line string, zone *time.Location) *cib.Element {
-	m := failed.Get().FindStringSubmatch(line)
+	m := failed().FindStringSubmatch(line)
 	var op *cib.Element
 	if m != nil {
 		op = failedOp(root, m)

@@ -3,14 +3,15 @@ package crmsimulate
 import (
 	"io"
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pengine/simulate"
-	"github.com/quorate/quorate/pkg/sys/lazyre"
 )
 
 // apiVersion is the version of the schema api-result.rng that the XML follows.
@@ -85,7 +86,7 @@ func scoreElement(l pengine.ScoreLine) *cib.Element {
 	return p
 }
 
-var xmlName = lazyre.Pattern{Expr: `^[A-Za-z_][A-Za-z0-9_.-]*$`}
+var xmlName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.-]*$`) })
 
 // capacityElement is the capacity of a node or what a resource takes of it.
 func capacityElement(l pengine.CapacityLine) *cib.Element {
@@ -94,7 +95,7 @@ func capacityElement(l pengine.CapacityLine) *cib.Element {
 		e = cib.New("capacity", "node", l.Node, "comment", l.Comment)
 	}
 	for _, k := range slices.Sorted(maps.Keys(l.Amounts)) {
-		if !xmlName.Get().MatchString(k) {
+		if !xmlName().MatchString(k) {
 			continue // no element can have such a name
 		}
 		a := cib.New(k)

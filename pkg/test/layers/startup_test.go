@@ -1,4 +1,4 @@
-package lazyre
+package layers
 
 import (
 	"go/ast"
@@ -11,19 +11,11 @@ import (
 	"testing"
 )
 
-// TestPattern compiles once.
-func TestPattern(t *testing.T) {
-	p := Pattern{Expr: `^a+$`}
-	if re := p.Get(); !re.MatchString("aa") || re.MatchString("b") || re != p.Get() {
-		t.Error("the pattern is not what its expression says")
-	}
-}
-
 // apart are packages that are no part of the program.
 var apart = []string{"../../../pengine/oraclefuzz", "../../../pkg/test/seedrow", "../../../pkg/test/lab/vm", "../../../pkg/test/testreport"}
 
 // TestNothingIsCompiledAtStart sees that no package of the program compiles a regular
-// expression when the program begins.
+// expression when the program begins: every command would pay for it.
 func TestNothingIsCompiledAtStart(t *testing.T) {
 	files := 0
 	err := filepath.WalkDir("../../..", func(path string, d fs.DirEntry, err error) error {
@@ -52,7 +44,7 @@ func TestNothingIsCompiledAtStart(t *testing.T) {
 					return false
 				}
 				if s, ok := n.(*ast.SelectorExpr); ok && s.Sel.Name == "MustCompile" {
-					t.Errorf("%s: compiled at the start of every command: use lazyre.Pattern", set.Position(s.Pos()))
+					t.Errorf("%s: compiled at the start of every command: wrap it in sync.OnceValue", set.Position(s.Pos()))
 				}
 				return true
 			})
