@@ -253,7 +253,7 @@ func (gossipPing) AckPayload() []byte {
 
 func (p gossipPing) NotifyPingComplete(n *memberlist.Node, rtt time.Duration, payload []byte) {
 	p.g.setOpinion(n.Name, OpinionAlive)
-	if len(payload) < 8 { // an older version
+	if len(payload) < 8 {
 		return
 	}
 	offset := time.Until(time.Unix(0, int64(binary.BigEndian.Uint64(payload)))) + rtt/2

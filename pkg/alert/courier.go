@@ -40,7 +40,7 @@ type Answer struct {
 //
 // The node with the lowest name tries at once, and each other one a turn later. Before every
 // attempt a node asks the others whether they have delivered the message or are at it. So a
-// node that dies, cannot deliver or runs an older version delays a message, but does not lose it.
+// node that dies or cannot deliver delays a message, but does not lose it.
 // Post and Hear never block.
 type Courier struct {
 	// Rank is how many nodes of the partition have a lower name than this one.

@@ -259,7 +259,7 @@ type Status struct {
 	Problems []string `json:"problems,omitempty"`
 	// Partial tells that roles may hide something from the account; Findings and Problems are hidden then.
 	Partial bool `json:"partial,omitempty"`
-	// Observed is nil from a daemon of an older version.
+	// Observed is nil unless the status is a full one.
 	Observed *Observed `json:"observed,omitempty"`
 }
 

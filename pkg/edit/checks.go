@@ -17,10 +17,6 @@ import (
 // user's text.
 const checkMeta = "check.text"
 
-// olderTrack is the script for a version of Track that ignores the parameter check. Without
-// one it would report a fatal error, which stops the clone on every node.
-const olderTrack = "exit 1 # only an older version runs this"
-
 func trackersIn(e *cib.Element) []*cib.Element {
 	return slices.DeleteFunc(resourcesIn(e), func(x *cib.Element) bool { return x.Get("type") != "Track" || attributeOf(x) == "" })
 }
@@ -156,7 +152,7 @@ func (c *Change) addTracker(id string, interval, timeout time.Duration, params [
 		ops = ops.WithChild(cib.New("op", "id", c.freeID(id+"-"+op.Name), "name", op.Name, "interval", op.Value, "timeout", milliseconds(timeout+20*time.Second)))
 	}
 	e := cib.New("primitive", "id", id, "class", "ocf", "provider", "quorate", "type", "Track").WithChild(ops)
-	e = c.withPairs(e, "instance_attributes", slices.Concat([]Pair{{"name", id}}, params, []Pair{{"script", olderTrack}})...)
+	e = c.withPairs(e, "instance_attributes", slices.Concat([]Pair{{"name", id}}, params)...)
 	clone := cib.New("clone", "id", c.freeID(id+"-clone")).WithChild(c.withPairs(e, "meta_attributes", mark))
 	clone = lvs.WithoutFencing(clone)
 	if Disabled(c.Want.Path("configuration", "rsc_defaults")) {

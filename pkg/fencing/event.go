@@ -39,8 +39,7 @@ type Event struct {
 	// Lived is the life of the target's daemon that has shown a word of a human to be
 	// wrong, 0 when none has.
 	Lived uint64 `json:"lived,omitempty"`
-	// After is the resource that had failed last on the target, if any. It serves diagnosis
-	// only, and an older member drops it.
+	// After is the resource that had failed last on the target, if any. It serves diagnosis only.
 	After string `json:"after,omitempty"`
 }
 

@@ -141,8 +141,8 @@ func (a *assessment) silentMembers() {
 	}
 }
 
-// unanswered returns the members for whose status the daemon has waited in vain. A refusal,
-// as from an older member, takes no time, and a member on a serial line is not asked.
+// unanswered returns the members for whose status the daemon has waited in vain. A refusal
+// takes no time, and a member on a serial line is not asked.
 func (in Input) unanswered(waited time.Duration) map[string]time.Duration {
 	if in.Local == nil || in.partial() || !in.Local.View.Quorum || waited < time.Second {
 		return nil

@@ -82,7 +82,7 @@ func (t *Tracker) Observe(s Snapshot) (entries []Entry, rested bool) {
 		t.before, t.leaving = s, map[string]bool{}
 	}
 	if !t.begun.IsZero() && t.view.DC != t.Self && s.Time.Sub(t.changed) > longest {
-		t.Rest(t.last) // a DC of an older version ends no incident
+		t.Rest(t.last) // the DC's word of the end has not arrived
 	}
 	t.last = s
 	if s.Changed || s.View.Instance != t.view.Instance {

@@ -47,7 +47,7 @@ func (p pulse) promise(within time.Duration) {
 
 func (p pulse) end() { _ = os.Remove(string(p)) }
 
-// overdue reports whether a process has broken its promise. An older version makes none.
+// overdue reports whether a process has broken its promise.
 func (p pulse) overdue(pid int) bool {
 	b, _ := bounded.ReadFile(string(p), bounded.State)
 	var by int

@@ -236,7 +236,7 @@ func (t Track) addTo(e *lvs.Editor) (id string) {
 	id = e.FreeID(identifier("track-" + t.Name))
 	params := []string{"name", id, "script", t.Script, "interface", t.Interface, "script_timeout", milliseconds(t.Timeout), "rise", strconv.Itoa(t.Rise), "fall", strconv.Itoa(t.Fall)}
 	if t.Process != "" {
-		params = append(params, "check", "process", "request", t.Process, "script", "pgrep "+processNamed(t.Process)) // an older Track runs the script
+		params = append(params, "check", "process", "request", t.Process)
 	}
 	p := lvs.Primitive(id, "Track", milliseconds(t.Interval), milliseconds(t.Timeout+20*time.Second), params...)
 	e.Resources = e.Resources.WithChild(lvs.WithoutFencing(cib.New("clone", "id", e.FreeID(id+"-clone")).WithChild(p)))

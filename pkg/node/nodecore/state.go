@@ -158,7 +158,7 @@ func (s *State) Snapshot() []byte {
 	if len(stores.Stores) > 0 {
 		b = append(b, pack(storesHead, stores, trailerTail)...)
 	}
-	if terms := s.Terms(); len(terms) > 0 || len(stores.Stores) > 0 { // version 0.2.0 takes the last comment for the terms
+	if terms := s.Terms(); len(terms) > 0 {
 		b = append(b, pack(trailerHead, terms, trailerTail)...)
 	}
 	return b
