@@ -1,6 +1,10 @@
 // Package cib holds the cluster information base: an immutable XML document
 // with its parser, its printer, its two dialects, its checks and its edits.
 //
+// The supported API is what a subscriber of package client needs: [Element] with
+// [Element.All] and [Element.Get], and [VersionOf] with the printed form of its
+// result. The other names serve Quorate itself and may change in any release.
+//
 // # Nouns
 //
 // An [Element] is one node of the document; it is never changed after it is

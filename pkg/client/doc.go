@@ -10,6 +10,10 @@
 //
 //	go run ./docs/examples/other_state -f NODE
 //
+// The supported API is [Dial], [Client.Subscribe], [Client.Close], and [Event] with
+// Root, Patch and [Event.Peer]. The other names serve Quorate's own commands and may
+// change in any release.
+//
 // Who may connect: root, hacluster, members of the group haclient, and whom
 // apiauth lines of ha.cf name. With the cluster option enable-acl all but root
 // and hacluster see and change what their roles allow; a request that is not
