@@ -70,7 +70,6 @@ type background struct {
 	// args is the command line instead, when no shell is to see it.
 	args []string
 	dir  string
-	env  []string // added to this process' environment
 	user string
 	// out and err are files to append its output to; "" is /dev/null.
 	out, err string
@@ -92,7 +91,7 @@ func (p *background) start(ctx context.Context) (pid int, err error) {
 		return 0, err
 	}
 	c := exec.Command(file, args[1:]...)
-	c.Env = append(os.Environ(), p.env...)
+	c.Env = os.Environ()
 	if c.Dir = p.dir; c.Dir == "" {
 		c.Dir = "/"
 	}

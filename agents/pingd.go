@@ -23,20 +23,16 @@ type Pingd struct {
 	// Dampen is how long a value has to stay before it is written (-d, default
 	// 0: at once). A number without unit means seconds.
 	Dampen time.Duration
-	// Attribute is the name (-a, default pingd); Set and Section are where it
-	// is kept (-s and -S, default "" and status).
-	Attribute, Set, Section string
+	// Attribute is the name (-a, default pingd), Set the set that it is kept in (-s).
+	Attribute, Set string
 	// Hosts are the ping nodes that count (-h); none means all.
 	Hosts []string
-	// Daemonize and PidFile (-D and -p) matter to a process of its own only.
-	Daemonize bool
-	PidFile   string
-	Verbose   int
 }
 
-// ParsePingd reads the arguments of pingd, without the program's name.
+// ParsePingd reads the arguments of pingd, without the program's name. -D, -V, -p and -S
+// are accepted and have no effect.
 func ParsePingd(args []string) (Pingd, error) {
-	p := Pingd{Multiplier: 1, Attribute: "pingd", Section: "status"}
+	p := Pingd{Multiplier: 1, Attribute: "pingd"}
 	long := map[string]byte{
 		"value-multiplier": 'm', "attr-dampen": 'd', "attr-name": 'a', "attr-set": 's', "attr-section": 'S',
 		"ping-host": 'h', "daemonize": 'D', "pid-file": 'p', "verbose": 'V', "help": '?',
@@ -72,11 +68,7 @@ func ParsePingd(args []string) (Pingd, error) {
 			return p, fmt.Errorf("argument %q: %w", arg, ErrUsage)
 		}
 		switch opt {
-		case 'V':
-			p.Verbose++
-			continue
-		case 'D':
-			p.Daemonize = true
+		case 'V', 'D':
 			continue
 		case 'm', 'd', 'a', 's', 'S', 'h', 'p':
 		default:
@@ -119,12 +111,8 @@ func (p *Pingd) set(opt byte, value string) error {
 		p.Attribute = value
 	case 's':
 		p.Set = value
-	case 'S':
-		p.Section = value
 	case 'h':
 		p.Hosts = append(p.Hosts, value)
-	case 'p':
-		p.PidFile = value
 	}
 	return nil
 }
@@ -139,15 +127,4 @@ func (p *Pingd) Value(reachable map[string]bool) string {
 		}
 	}
 	return strconv.Itoa(n * p.Multiplier)
-}
-
-// Unknown returns the hosts asked for that are no ping nodes; they never count.
-func (p *Pingd) Unknown(pingNodes []string) []string {
-	var out []string
-	for _, h := range p.Hosts {
-		if !slices.Contains(pingNodes, h) {
-			out = append(out, h)
-		}
-	}
-	return out
 }

@@ -12,16 +12,16 @@ import (
 
 func TestPingdOptions(t *testing.T) {
 	seedrow.Shows(t, "003-019")
-	def := Pingd{Multiplier: 1, Attribute: "pingd", Section: "status"}
+	def := Pingd{Multiplier: 1, Attribute: "pingd"}
 	with := func(f func(*Pingd)) Pingd { p := def; f(&p); return p }
 	for line, want := range map[string]Pingd{
 		"":                def,
 		"-m 100 -d 5s":    with(func(p *Pingd) { p.Multiplier, p.Dampen = 100, 5*time.Second }),
 		"-m100 -d500ms":   with(func(p *Pingd) { p.Multiplier, p.Dampen = 100, 500*time.Millisecond }),
 		"-d 5":            with(func(p *Pingd) { p.Dampen = 5 * time.Second }),
-		"-h r1 -h r2 -DV": with(func(p *Pingd) { p.Hosts, p.Daemonize, p.Verbose = []string{"r1", "r2"}, true, 1 }),
+		"-h r1 -h r2 -DV": with(func(p *Pingd) { p.Hosts = []string{"r1", "r2"} }),
 		"-VV -a net -s x -S nodes -p /tmp/pingd.pid": with(func(p *Pingd) {
-			p.Verbose, p.Attribute, p.Set, p.Section, p.PidFile = 2, "net", "x", "nodes", "/tmp/pingd.pid"
+			p.Attribute, p.Set = "net", "x"
 		}),
 		"--value-multiplier=10 --attr-name net --ping-host r --": with(func(p *Pingd) { p.Multiplier, p.Attribute, p.Hosts = 10, "net", []string{"r"} }),
 	} {
@@ -57,10 +57,6 @@ func TestPingdValue(t *testing.T) {
 		if got := p.Value(c.states); got != c.want {
 			t.Errorf("%v of %v: %s, want %s", c.hosts, c.states, got, c.want)
 		}
-	}
-	p := Pingd{Hosts: []string{"r1", "x"}}
-	if got := p.Unknown([]string{"r1", "r2"}); !reflect.DeepEqual(got, []string{"x"}) {
-		t.Errorf("unknown: %v", got)
 	}
 }
 

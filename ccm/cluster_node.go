@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/quorate/quorate/ccm/agree"
@@ -91,16 +90,6 @@ func (n *Node) Certify(ctx context.Context, in Instance) ([]string, error) {
 	return a.expired, a.err
 }
 
-// Confirm returns nil if this node is still the DC of the view: what its
-// replica held when Confirm was called is the latest (protocol rule 25).
-func (n *Node) Confirm(ctx context.Context, in Instance) error {
-	a, err := n.ask(ctx, func(token uint64) { n.m.Confirm(n.clock(), token, agree.Ballot(in)) })
-	if err != nil {
-		return fmt.Errorf("confirmation of view %d: %w", in.Number, err)
-	}
-	return a.err
-}
-
 // MayStart implements [Cluster]. It must not be called from within the replica.
 func (n *Node) MayStart(in Instance) error {
 	ch := make(chan error, 1)
@@ -112,10 +101,6 @@ func (n *Node) MayStart(in Instance) error {
 		return fmt.Errorf("%w: %w", agree.ErrLease, ErrClosed)
 	}
 }
-
-// SetFit tells whether this node can do a DC's work: false while what decides is
-// stuck. Another member becomes the DC then; the lease is not touched.
-func (n *Node) SetFit(fit bool) { n.inbox.put(func() { n.m.SetFit(n.clock(), fit) }) }
 
 // SetOwner tells whether this node runs something that another would have to take over.
 // Of two members that cannot hear each other, such a one stays.
@@ -221,14 +206,10 @@ func (n *Node) publish(peers []agree.PeerInfo) {
 
 // exclusion is "guaranteed" or the conditions that are missing.
 func (n *Node) exclusion() string {
-	missing := slices.Clone(n.cfg.Conditions)
-	if s := n.m.Exclusion(); s != agree.Guaranteed {
-		missing = append(missing, s)
+	if missing := n.m.Exclusion(); missing != agree.Guaranteed {
+		return "not guaranteed: " + missing
 	}
-	if len(missing) == 0 {
-		return agree.Guaranteed
-	}
-	return "not guaranteed: " + strings.Join(missing, "; ")
+	return agree.Guaranteed
 }
 
 // ViewOf turns the machine's view into the public one.

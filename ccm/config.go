@@ -41,9 +41,6 @@ type Config struct {
 	ClusterID string
 	// ConfigDigest identifies ha.cf to the other nodes, for users.
 	ConfigDigest uint64
-	// Conditions names what is missing for exclusion besides what this package
-	// knows, e.g. "no-quorum-policy is ignore". Empty: nothing.
-	Conditions []string
 	// OnLease, if set, is told the end of the lease (nanoseconds of Clock) each
 	// time a quorum confirms it anew. It is called by the runner and must return
 	// at once.

@@ -57,7 +57,7 @@ func (r *textReplica) Digest() string { return fmt.Sprintf("%q", r.Snapshot()) }
 // lab is a cluster in memory.
 type lab struct {
 	t      *testing.T
-	net    *MemNetwork
+	net    *memNetwork
 	names  []string
 	quorum []string
 	timing agree.Timing
@@ -73,7 +73,7 @@ func newLab(t *testing.T, names ...string) *lab {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l := &lab{t: t, net: NewMemNetwork(1), names: names, timing: timing, dirs: map[string]string{}, nodes: map[string]*Node{}, state: map[string]*textReplica{}}
+	l := &lab{t: t, net: newMemNetwork(1), names: names, timing: timing, dirs: map[string]string{}, nodes: map[string]*Node{}, state: map[string]*textReplica{}}
 	l.net.Clock = bubbleClock
 	for _, n := range names {
 		l.dirs[n] = t.TempDir()
@@ -513,21 +513,19 @@ func TestCertificateWaitsForTheLease(t *testing.T) {
 		if d := time.Since(begin); d < l.timing.Takeover-l.timing.Beat || d > l.timing.Takeover+20*time.Millisecond {
 			t.Errorf("the certificate came after %v, takeover is %v", d, l.timing.Takeover)
 		}
-		if err := l.nodes[v.DC].Confirm(ctx, v.Instance); err != nil {
-			t.Errorf("the DC is confirmed: %v", err)
-		}
 		other := "a"
 		if v.DC == "a" {
 			other = "b"
 		}
-		if err := l.nodes[other].Confirm(ctx, v.Instance); !errors.Is(err, agree.ErrStale) {
+		if _, err := l.nodes[other].Certify(ctx, v.Instance); !errors.Is(err, agree.ErrStale) {
 			t.Errorf("another node is not the DC: %v", err)
 		}
 		if _, err := l.nodes[v.DC].Certify(ctx, Instance{Number: 1, Proposer: "z"}); !errors.Is(err, agree.ErrStale) {
 			t.Errorf("another view: %v", err)
 		}
 		// A stuck DC hands over.
-		l.nodes[v.DC].SetFit(false)
+		dc := l.nodes[v.DC]
+		dc.inbox.put(func() { dc.m.SetFit(dc.clock(), false) })
 		w, took := l.await(other, "another DC", func(w View) bool { return w.Quorum && w.DC == other })
 		if !v.Instance.Less(w.Instance) || took > 100*time.Millisecond {
 			t.Errorf("another DC after %v: %+v", took, w)

@@ -17,7 +17,7 @@ const (
 )
 
 // Transport is what the runner needs of the links; ccm/link implements it over
-// the media of ha.cf, [MemNetwork] in memory for tests.
+// the media of ha.cf.
 //
 // Who does what. The transport authenticates frames, drops replayed ones, and
 // knows each link of each peer. It does NOT decide who is dead: beats and

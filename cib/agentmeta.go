@@ -11,9 +11,9 @@ import (
 
 // AgentMetadata is what a resource or fence agent says of itself.
 type AgentMetadata struct {
-	Short, Long string
-	Params      []AgentParam
-	Actions     []AgentAction
+	Short   string
+	Params  []AgentParam
+	Actions []AgentAction
 }
 
 // AgentParam is one parameter of an agent.
@@ -22,8 +22,8 @@ type AgentParam struct {
 	// Options are the values of the type select.
 	Options []string
 	// Obsoletes is an older name of the same parameter.
-	Obsoletes                                         string
-	Required, Unique, Private, Deprecated, Reloadable bool
+	Obsoletes                                 string
+	Required, Private, Deprecated, Reloadable bool
 }
 
 // AgentAction is an operation with the times that the agent suggests.
@@ -57,7 +57,7 @@ func ParseAgentMetadata(text string, strict bool) (AgentMetadata, error) {
 		return AgentMetadata{}, errors.New("the metadata has no <resource-agent> element")
 	}
 	top := metadataElement{root, strict}
-	m := AgentMetadata{Short: top.childText("shortdesc"), Long: top.childText("longdesc")}
+	m := AgentMetadata{Short: top.childText("shortdesc")}
 	for _, e := range root.FindElements("parameters/parameter") {
 		m.Params = append(m.Params, metadataElement{e, strict}.param())
 	}
@@ -76,7 +76,6 @@ func (e metadataElement) param() AgentParam {
 	p := AgentParam{
 		Name: e.attr("name"), Short: e.childText("shortdesc"), Long: e.childText("longdesc"), Obsoletes: e.attr("obsoletes"),
 		Required: e.flag("required"), Private: e.flag("private"), Reloadable: e.flag("reloadable"),
-		Unique:     e.flag("unique") || e.attr("unique-group") != "",
 		Deprecated: e.flag("deprecated") || e.SelectElement("deprecated") != nil,
 	}
 	if c := e.SelectElement("content"); c != nil {

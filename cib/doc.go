@@ -33,8 +33,7 @@
 // Its tree is mutable with parent pointers, while ours is shared between
 // versions. The reader here is strict, knows the line of each element, and is
 // about five times as fast. Fuzzing holds the two against each other: what this
-// reader accepts etree accepts, with the same tree. etree is at the edge:
-// [ToEtree] and [FromEtree] serve programs that build documents with it.
+// reader accepts etree accepts, with the same tree. Agent metadata is read with etree.
 //
 // # Queries
 //

@@ -56,31 +56,6 @@ func (c Change) String() string {
 // over, in document order.
 type Report []Change
 
-// Count returns how many entries have the kind.
-func (r Report) Count(k Kind) int {
-	n := 0
-	for i := range r {
-		if r[i].Kind == k {
-			n++
-		}
-	}
-	return n
-}
-
-// Summary returns one line such as "3 renamed, 1 dropped", or "nothing changed".
-func (r Report) Summary() string {
-	var parts []string
-	for _, k := range []Kind{Renamed, Moved, Changed, Added, Kept, Dropped, Note} {
-		if n := r.Count(k); n > 0 {
-			parts = append(parts, fmt.Sprintf("%d %s", n, k))
-		}
-	}
-	if parts == nil {
-		return "nothing changed"
-	}
-	return strings.Join(parts, ", ")
-}
-
 // reporter collects a Report.
 type reporter struct{ report Report }
 

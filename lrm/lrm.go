@@ -134,13 +134,6 @@ func (l *LRM) Cancel(resource, name string, interval time.Duration) {
 // ones the first and each that differs from the one before. It is closed by Close.
 func (l *LRM) Results() <-chan lrmcore.Result { return l.results }
 
-// History returns the last result of every operation of every resource, and the
-// last failure besides, by resource and in the order of the calls.
-func (l *LRM) History() (out []lrmcore.Result) {
-	l.ask(func() { out = l.core.History() })
-	return out
-}
-
 // Forget drops the history and the recurring operations of a resource. That it
 // may be active is not forgotten: only a stop tells.
 func (l *LRM) Forget(resource string) {

@@ -353,3 +353,10 @@ func TestResultsWaitForAReader(t *testing.T) {
 		}
 	})
 }
+
+// History returns the last result of every operation of every resource, and the
+// last failure besides, by resource and in the order of the calls.
+func (l *LRM) History() (out []lrmcore.Result) {
+	l.ask(func() { out = l.core.History() })
+	return out
+}

@@ -61,7 +61,6 @@ func (s *scheduler) addAction(r *resource, key, task string, interval int64, n *
 			s.tell(s.operation(r, opTask, interval))
 		}
 	}
-	a.onFail, a.failRole = a.op.onFail, a.op.failRole
 	if task == tStart || task == tPromote {
 		switch {
 		case r.is(rNeedsFencing):

@@ -4,8 +4,6 @@ package pengine
 type edge struct {
 	a *action
 	t uint32
-	// used is set when the edge became an input of the graph.
-	used bool
 }
 
 // Kinds of orderings, combined as bits.
@@ -21,7 +19,6 @@ const (
 	oImpliesThenOnNode                       // as oImpliesThen, same node only
 	oProbe                                   // a probe comes first
 	oRestart                                 // 'then' is half of a restart
-	oStonithStop                             // only if 'first' is fencing
 	oSerialize                               // just avoid doing both at once
 	oSameNode                                // if both are on one node
 	oImpliesFirstPrinted                     // show 'first' though optional

@@ -117,8 +117,6 @@ func (s *scheduler) inputCounts(a *action, e *edge) bool {
 	switch {
 	case e.invalid(a):
 		return false // nothing inside a guest comes before what the guest is
-	case e.used:
-		return true
 	case e.t == oNone:
 		return false
 	case !x.is(aRunnable) && e.t&^(oImpliesFirstPrinted|oImpliesThenPrinted|oOptional) == 0:

@@ -11,21 +11,19 @@ import (
 
 // Agent return codes.
 const (
-	rcOK                 = 0
-	rcUnknownError       = 1
-	rcInvalidParam       = 2
-	rcUnimplemented      = 3
-	rcInsufficientPriv   = 4
-	rcNotInstalled       = 5
-	rcNotConfigured      = 6
-	rcNotRunning         = 7
-	rcRunningPromoted    = 8
-	rcFailedPromoted     = 9
-	rcDegraded           = 190
-	rcDegradedPromoted   = 191
-	rcUnknown            = 193
-	rcOtherNotSpecified  = -1
-	operationStatusFirst = -2
+	rcOK               = 0
+	rcUnknownError     = 1
+	rcInvalidParam     = 2
+	rcUnimplemented    = 3
+	rcInsufficientPriv = 4
+	rcNotInstalled     = 5
+	rcNotConfigured    = 6
+	rcNotRunning       = 7
+	rcRunningPromoted  = 8
+	rcFailedPromoted   = 9
+	rcDegraded         = 190
+	rcDegradedPromoted = 191
+	rcUnknown          = 193
 )
 
 // Execution status of an operation (op-status).
@@ -34,14 +32,11 @@ const (
 	stPending      = -1
 	stDone         = 0
 	stCancelled    = 1
-	stTimeout      = 2
 	stNotSupported = 3
 	stError        = 4
 	stErrorHard    = 5
 	stErrorFatal   = 6
 	stNotInstalled = 7
-	stNotConnected = 8
-	stInvalid      = 9
 	stNoDevice     = 10
 	stNoSecrets    = 11
 )
@@ -63,7 +58,6 @@ type opEntry struct {
 	rc       int
 	expected int // -1 when unknown
 	uuid     string
-	actionID int
 	transID  int
 	changed  int64 // last-rc-change
 	expired  bool
@@ -106,7 +100,7 @@ func readOp(e *cib.Element) *opEntry {
 	h.status = atoiOr(e.Get("op-status"), stUnknown)
 	h.rc = atoiOr(e.Get("rc-code"), rcUnknown)
 	var ok bool
-	h.actionID, h.transID, h.uuid, h.expected, ok = transitionKey(e)
+	_, h.transID, h.uuid, h.expected, ok = transitionKey(e)
 	if !ok {
 		h.expected = -1
 	}

@@ -8,7 +8,6 @@ type node struct {
 	id, uname string
 	kind      string
 	attrs     map[string]string
-	xml       *cib.Element
 	state     *cib.Element
 	lrm       *cib.Element
 	history   map[string]*cib.Element

@@ -14,8 +14,6 @@ type action struct {
 	reason   string
 	cause    string
 	needs    uint8
-	onFail   onFail
-	failRole role
 	cancel   string // task that a cancel operation cancels
 	op       *opInfo
 	targetRC int // -1 when none is expected
@@ -40,17 +38,11 @@ const (
 	aRunnable
 	aOptional
 	aPrintAlways
-	aImpliedByStonith // cleared when it is implied by fencing
 	aMigratable
 	aDumped
-	aProcessed
-	aTracking
-	aDedup
-	aMigrateAllowed
 	aRequiresAny
 	aReschedule
 	aDangling
-	aFailureIsFatal
 	aMinRunnable
 	aDoneByStonith
 )

@@ -166,7 +166,6 @@ func (s *scheduler) cancelAction(r *resource, task string, ms int64, n *node) *a
 	if !known {
 		// It never was anything but a cancel: rules for operations see it so.
 		a.op = s.evaluateOp(r, task, tCancel, ms, s.findOp(r, task, ms, true))
-		a.onFail, a.failRole = a.op.onFail, a.op.failRole
 	}
 	a.task = tCancel
 	a.cancel = task

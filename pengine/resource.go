@@ -31,11 +31,8 @@ const (
 	rRestarting
 	rStopUnexpected
 	rPromotable
-	rDisabled
 	rPromotableScored
 	rExclusiveDiscovery
-	rPromotedAssigned
-	rRemovedFromGroup
 	// rConnection: it connects to a remote or guest node.
 	rConnection
 	// rAllowRemotes: it may lead from one remote node to another.
@@ -48,7 +45,6 @@ const (
 
 // resource is a primitive, a group, a clone or an instance of one.
 type resource struct {
-	idx    int
 	id     string
 	lrmID  string // the name under which a node's history knows it, or ""
 	xml    *cib.Element

@@ -12,11 +12,8 @@ import (
 type ruleData struct {
 	now  time.Time
 	node *node
-	// attrs replaces the attributes of node when node is nil.
-	attrs map[string]string
 	// hasNode tells that node attribute expressions can be evaluated.
 	hasNode bool
-	role    role
 	params  map[string]string
 	meta    map[string]string
 	// resource and operation of rsc_expression and op_expression.
@@ -155,27 +152,10 @@ func (s *scheduler) attrExpr(e *cib.Element, d *ruleData) bool {
 		s.errorf("expression %s has no attribute or no operation: it is taken as false", e.ID())
 		return false
 	}
-	if attr == "#role" {
-		if d.role == roleUnknown {
-			return false
-		}
-		value := parseRole(e.Get("value"))
-		switch op {
-		case "defined":
-			return d.role > roleStarted
-		case "not_defined":
-			return d.role > roleUnknown && d.role < roleUnpromoted
-		case "eq":
-			return value == d.role
-		case "ne":
-			return !(d.role > roleUnknown && d.role < roleUnpromoted) && value != d.role
-		}
+	if attr == "#role" || !d.hasNode { // no rule is evaluated for a role
 		return false
 	}
-	if !d.hasNode {
-		return false
-	}
-	attrs := d.attrs
+	var attrs map[string]string
 	if d.node != nil {
 		attrs = d.node.attrs
 	}

@@ -28,7 +28,6 @@ type scheduler struct {
 	hashed   []*node // see nodesByHash
 	nodeByID map[string]*node
 	byName   map[string]*node
-	dc       *node
 
 	resources []*resource // top level, in the order of assignment
 	all       []*resource // every resource, in the order of creation

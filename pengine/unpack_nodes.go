@@ -46,7 +46,7 @@ func (s *scheduler) addNode(id, uname, kind string, score Score, e *cib.Element)
 	if uname == "" {
 		uname = id
 	}
-	n := &node{idx: len(s.nodes), id: id, uname: uname, kind: kind, score: score, xml: e, unseen: true}
+	n := &node{idx: len(s.nodes), id: id, uname: uname, kind: kind, score: score, unseen: true}
 	n.unclean = s.cfg.startupFencing && s.cfg.fencing
 	n.attrs = map[string]string{"#kind": "cluster"}
 	if kind == "ping" {
@@ -54,7 +54,6 @@ func (s *scheduler) addNode(id, uname, kind string, score Score, e *cib.Element)
 	}
 	if dc := s.root.Get("dc-uuid"); dc != "" && dc == id {
 		n.isDC = true
-		s.dc = n
 	}
 	if kind == remoteNode {
 		// Nothing was asked of it yet: only what its history says makes it unclean.

@@ -63,7 +63,7 @@ func (s *scheduler) unpackResourceFlags(e *cib.Element, parent *resource, instan
 	if e = s.expandTemplate(e); e == nil {
 		return nil
 	}
-	r := &resource{idx: len(s.all), id: id, xml: e, parent: parent, instance: instance, migrationThreshold: Infinity, role: roleStopped}
+	r := &resource{id: id, xml: e, parent: parent, instance: instance, migrationThreshold: Infinity, role: roleStopped}
 	switch e.Name {
 	case "primitive", "lrm_resource":
 		r.class, r.provider, r.typ = e.Get("class"), e.Get("provider"), e.Get("type")

@@ -315,9 +315,6 @@ func (r Resource) Current() Node {
 	return Node{}
 }
 
-// Role is the word for what it does: Stopped, Started, Unpromoted, Promoted.
-func (r Resource) Role() string { return r.r.role.String() }
-
 // ShownRole is Role, with Unpromoted for what is started in a promotable clone.
 func (r Resource) ShownRole() string { return r.r.displayRole().String() }
 

@@ -25,20 +25,6 @@ func (m *Machine) Propose(now int64, token uint64, requestID string, data []byte
 	m.settle()
 }
 
-// ProposeVoters replaces V (rule 23). At most one change of V is under way; all
-// before it must be committed, and no node outside the view may still hold a
-// lease: certified tells that a certificate was obtained just now, or there is
-// no such node.
-func (m *Machine) ProposeVoters(now int64, token uint64, requestID string, v Voters, certified bool) {
-	m.advance(now)
-	if m.leads() && !certified && len(m.outside()) > 0 {
-		m.event(ProposalEvent{Token: token, Err: fmt.Errorf("voters cannot change while %v may still hold a lease: %w", m.outside(), ErrLease)})
-	} else {
-		m.proposeChange(token, Change{RequestID: requestID, Voters: v.clone()})
-	}
-	m.settle()
-}
-
 // AwaitCommit answers with a [ProposalEvent] once this node, as the DC, has committed all that it has applied,
 // or has lost its view. Any other node answers at once.
 func (m *Machine) AwaitCommit(token uint64) {

@@ -29,7 +29,7 @@ type ProposalEvent struct {
 	Err   error
 }
 
-// CheckEvent answers [Machine.Certify] and [Machine.Confirm].
+// CheckEvent answers [Machine.Certify].
 type CheckEvent struct {
 	Token uint64
 	// Expired are the nodes outside the view that have provably let go.

@@ -2,8 +2,8 @@ package agree
 
 // Inspection is what a simulator compares between machines.
 type Inspection struct {
-	Promised, Joined, Stamped, Installed Ballot
-	Seq                                  uint64
+	Promised, Stamped, Installed Ballot
+	Seq                          uint64
 	// Diverged: the state does not count until a whole one is taken over.
 	Diverged bool
 	// Superseded: the cluster was recovered since the state was stored.
@@ -15,7 +15,7 @@ type Inspection struct {
 
 // Inspect shows the machine's innermost state.
 func (m *Machine) Inspect() Inspection {
-	return Inspection{Promised: m.promised, Joined: m.joined, Stamped: m.stamped, Installed: m.inst,
+	return Inspection{Promised: m.promised, Stamped: m.stamped, Installed: m.inst,
 		Seq: m.rep.seq, Diverged: m.rep.diverged, Superseded: m.superseded(), Voters: m.rep.meta.Voters.clone(), Prior: m.rep.meta.Prior.clone()}
 }
 

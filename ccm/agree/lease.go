@@ -114,15 +114,13 @@ func (m *Machine) MayStart(now int64, b Ballot) error {
 	return nil
 }
 
-// check is a question that needs a round of echoes: a certificate (rule 29) or
-// a linearizable read (rule 25).
+// check is a request for a certificate (rule 29).
 type check struct {
-	token   uint64
-	ballot  Ballot
-	certify bool
-	own     bool // asked by this machine itself, for readmit
-	tau     int64
-	sent    bool
+	token  uint64
+	ballot Ballot
+	own    bool // asked by this machine itself, for readmit
+	tau    int64
+	sent   bool
 }
 
 // Certify asks which nodes outside the view b have provably let go. The
@@ -130,14 +128,6 @@ type check struct {
 // after the view opened, and answers for one decision; or with [ErrStale] when
 // the view is lost.
 func (m *Machine) Certify(now int64, token uint64, b Ballot) {
-	m.advance(now)
-	m.checks = append(m.checks, &check{token: token, ballot: b, certify: true})
-	m.settle()
-}
-
-// Confirm asks whether this node is still the DC of the view b now: the
-// [CheckEvent] tells that a state read before it is the latest (rule 25).
-func (m *Machine) Confirm(now int64, token uint64, b Ballot) {
 	m.advance(now)
 	m.checks = append(m.checks, &check{token: token, ballot: b})
 	m.settle()
@@ -163,10 +153,7 @@ func (m *Machine) answer(c *check) bool {
 		}
 		return true
 	}
-	var lost []string
-	if c.certify {
-		lost = m.outside()
-	}
+	lost := m.outside()
 	if slices.ContainsFunc(lost, m.hidesDeadlines) {
 		return false
 	}
@@ -179,17 +166,13 @@ func (m *Machine) answer(c *check) bool {
 		}
 		c.tau, c.sent, m.beatNow = m.now, true, true
 	}
-	if c.certify {
-		if len(lost) > 0 && m.planted(PlantNoCert) {
-			lost = nil
+	if len(lost) > 0 && m.planted(PlantNoCert) {
+		lost = nil
+	}
+	for _, x := range lost {
+		if !m.expired(x, c.tau) {
+			return false
 		}
-		for _, x := range lost {
-			if !m.expired(x, c.tau) {
-				return false
-			}
-		}
-	} else if !m.has(func(n string) bool { return n == m.cfg.Self || m.echoedIn(n, c.tau, m.joined) }) {
-		return false
 	}
 	if c.own {
 		m.round.certifiedAt = m.now
@@ -198,11 +181,7 @@ func (m *Machine) answer(c *check) bool {
 		m.elect()
 		return true
 	}
-	e := CheckEvent{Token: c.token}
-	if c.certify {
-		e.Expired = m.outside()
-	}
-	m.event(e)
+	m.event(CheckEvent{Token: c.token, Expired: m.outside()})
 	return true
 }
 
@@ -213,7 +192,7 @@ func (m *Machine) certified(r *round) bool {
 		return true
 	}
 	if !slices.ContainsFunc(m.checks, func(c *check) bool { return c.own }) {
-		m.checks = append(m.checks, &check{ballot: r.ballot, certify: true, own: true})
+		m.checks = append(m.checks, &check{ballot: r.ballot, own: true})
 	}
 	return false
 }

@@ -284,3 +284,11 @@ func BenchmarkFrameCRC(b *testing.B)    { benchmarkFrames(b, 0) }
 func BenchmarkFrameSHA1(b *testing.B)   { benchmarkFrames(b, 2) }
 func BenchmarkFrameSHA256(b *testing.B) { benchmarkFrames(b, 3) }
 func BenchmarkFrameAESGCM(b *testing.B) { benchmarkFrames(b, 4) }
+
+// overhead is the number of bytes the signing method appends.
+func (a *authenticator) overhead() int {
+	if a.keys.ByID[a.keys.Sign].Method == AESGCM {
+		return 16
+	}
+	return a.macs[a.keys.Sign].Size()
+}

@@ -36,9 +36,9 @@ type gossip struct {
 	wire *gossipWire
 	list *memberlist.Memberlist
 	kick chan struct{} // a peer has come
+	meta []byte        // ours
 
 	mu      sync.Mutex
-	meta    []byte // ours
 	opinion map[string]Opinion
 	metas   map[string]map[string]string
 	clocks  map[string]clockOffset
@@ -191,28 +191,10 @@ func (t *Transport) Meta(node string) map[string]string {
 	return maps.Clone(t.gossip.metas[node])
 }
 
-// SetMeta replaces what this node tells of itself.
-func (t *Transport) SetMeta(m map[string]string) error {
-	b, err := encodeMeta(m)
-	if err != nil || t.gossip == nil {
-		return err
-	}
-	g := t.gossip
-	g.mu.Lock()
-	g.meta = b
-	g.mu.Unlock()
-	go g.list.UpdateNode(time.Second) // waits for its news to leave; nobody else has to
-	return nil
-}
-
 // gossipDelegate gives memberlist our metadata. It carries nothing else.
 type gossipDelegate struct{ g *gossip }
 
-func (d gossipDelegate) NodeMeta(limit int) []byte {
-	d.g.mu.Lock()
-	defer d.g.mu.Unlock()
-	return bytes.Clone(d.g.meta)
-}
+func (d gossipDelegate) NodeMeta(limit int) []byte                { return bytes.Clone(d.g.meta) }
 func (gossipDelegate) NotifyMsg([]byte)                           {}
 func (gossipDelegate) GetBroadcasts(overhead, limit int) [][]byte { return nil }
 func (gossipDelegate) LocalState(join bool) []byte                { return nil }

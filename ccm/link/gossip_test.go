@@ -32,10 +32,6 @@ func TestGossip(t *testing.T) {
 	if w := nodes[0].Witness("node9"); w != OpinionUnknown {
 		t.Fatal(w)
 	}
-	if err := nodes[2].SetMeta(map[string]string{"version": "1.3", "more": "yes"}); err != nil {
-		t.Fatal(err)
-	}
-	eventually(t, "new metadata", func() bool { return nodes[0].Meta("node3")["more"] == "yes" })
 
 	// Cut only the way between node1 and node2: node3 vouches for both.
 	l.block(1, "10.99.0.2")

@@ -113,14 +113,6 @@ func newAuthenticator(keys *Keys, cluster uint32) *authenticator {
 	return a
 }
 
-// overhead is the number of bytes the signing method appends.
-func (a *authenticator) overhead() int {
-	if a.keys.ByID[a.keys.Sign].Method == AESGCM {
-		return 16
-	}
-	return a.macs[a.keys.Sign].Size()
-}
-
 // mac appends the code of data with key id to dst.
 func (a *authenticator) mac(id int, dst, data []byte) []byte {
 	h := a.macs[id]

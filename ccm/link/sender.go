@@ -319,13 +319,3 @@ func (s *sender) waiting() (n int) {
 	}
 	return n
 }
-
-// idle reports whether nothing waits for anything.
-func (s *sender) idle() bool {
-	for i := range s.classes {
-		if c := &s.classes[i]; len(c.messages) > 0 || len(c.flight) > 0 {
-			return false
-		}
-	}
-	return true
-}

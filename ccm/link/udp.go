@@ -72,7 +72,6 @@ type udpSocket struct {
 	conn  *net.UDPConn
 	index int    // of the interface
 	zone  string // its primary name
-	bound bool
 
 	// out is a second descriptor of the socket, for sending: one sender does not
 	// wait for another. mu guards its end.
@@ -205,7 +204,6 @@ func (u *udp) open(ctx context.Context) (*udpSocket, error) {
 		if errors.Is(bindErr, unix.EPERM) {
 			return nil // bound by address below
 		}
-		sock.bound = bindErr == nil
 		return bindErr
 	}}
 	u.refresh(ifi)

@@ -226,7 +226,7 @@ func (r *reader) intern(source string, alts []value) *values {
 	if v := (*r.in)[source]; v != nil {
 		return v
 	}
-	v := &values{alts: alts, source: source}
+	v := &values{alts: alts}
 	(*r.in)[source] = v
 	return v
 }

@@ -11,8 +11,6 @@ import (
 type values struct {
 	// alts are the alternatives in the order of the source.
 	alts []value
-	// source is the text in the tables, which makes equal ones equal.
-	source string
 }
 
 // value is one alternative: a literal, or a datatype.

@@ -139,9 +139,9 @@ func TestCampaign(t *testing.T) {
 		t.Fatalf("seed %d is not minimised", f.Seed)
 	}
 	root, _ := Generate(f.Seed)
-	t.Logf("seed %d: %d elements become %d\n%s", f.Seed, Size(root), Size(f.Small), cib.Print(f.Small))
-	if Size(f.Small)*2 > Size(root) {
-		t.Errorf("seed %d: %d elements become only %d", f.Seed, Size(root), Size(f.Small))
+	t.Logf("seed %d: %d elements become %d\n%s", f.Seed, size(root), size(f.Small), cib.Print(f.Small))
+	if size(f.Small)*2 > size(root) {
+		t.Errorf("seed %d: %d elements become only %d", f.Seed, size(root), size(f.Small))
 	}
 }
 
@@ -203,4 +203,11 @@ func TestCommandFails(t *testing.T) {
 	if o := c.Run(root, WantGraph); o.Err == nil {
 		t.Error("a command that writes no graph is no error")
 	}
+}
+
+// size is the number of elements of a document.
+func size(root *cib.Element) int {
+	n := 0
+	root.Walk(func(*cib.Element) bool { n++; return true })
+	return n
 }

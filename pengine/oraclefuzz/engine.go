@@ -44,10 +44,8 @@ type Command struct {
 	// that times out goes on in the background.
 	Call func(args []string, stdout, stderr io.Writer) int
 	// Dir is a directory for its files; the caller removes it.
-	Dir string
-	// Timeout ends a run; 0 stands for 20 s.
-	Timeout time.Duration
-	graph   []byte // as last read
+	Dir   string
+	graph []byte // as last read
 }
 
 // ErrTimeout is in the chain of an outcome's error when the engine was ended.
@@ -104,10 +102,7 @@ func (o *Outcome) forgive() {
 }
 
 func (c *Command) run(args ...string) (out, messages string, err error) {
-	timeout := c.Timeout
-	if timeout == 0 {
-		timeout = 20 * time.Second
-	}
+	const timeout = 20 * time.Second
 	if c.Call != nil {
 		return c.call(timeout, args)
 	}

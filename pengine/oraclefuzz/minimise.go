@@ -270,10 +270,3 @@ func replace(root, old, by *cib.Element) *cib.Element {
 	}
 	return root
 }
-
-// Size is the number of elements of a document.
-func Size(root *cib.Element) int {
-	n := 0
-	root.Walk(func(*cib.Element) bool { n++; return true })
-	return n
-}

@@ -60,8 +60,7 @@ type rsc struct {
 	extra                []*cib.Element // attribute sets under a rule
 	kids                 []*rsc
 	parent               *rsc
-	rank                 int // constraints go from lower to higher rank
-	neverRunning         bool
+	rank                 int    // constraints go from lower to higher rank
 	master               bool   // a clone written as <master>
 	opsRef               string // operations taken from another primitive by reference
 	metaRef              string // meta-attributes taken from another set by reference

@@ -90,7 +90,7 @@ func (g *gen) placeSingle(r *rsc, fresh bool) {
 	home := ns[g.r.IntN(len(ns))]
 	leaves := r.leaves()
 	running := len(leaves)
-	if fresh || r.neverRunning || g.chance(0.2) {
+	if fresh || g.chance(0.2) {
 		running = 0
 	} else if g.chance(0.15) {
 		running = g.r.IntN(len(leaves) + 1)

@@ -23,11 +23,6 @@ type OpSpec struct {
 	RC int
 }
 
-// Key is the operation key, RESOURCE_TASK_INTERVAL.
-func (o OpSpec) Key() string {
-	return o.Resource + "_" + o.Task + "_" + strconv.Itoa(o.Interval)
-}
-
 // ParseOpSpec reads RESOURCE_TASK_INTERVAL@NODE=RC. Its errors wrap ErrOpSpec.
 func ParseOpSpec(s string) (OpSpec, error) {
 	o := OpSpec{Text: s}

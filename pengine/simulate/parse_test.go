@@ -49,7 +49,7 @@ func FuzzReadGraph(f *testing.F) {
 		f.Fatal(err)
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		g, err := ReadGraph(data, "g")
+		g, err := readGraph(data, "g")
 		if err != nil {
 			return
 		}

@@ -72,7 +72,7 @@ func TestRecorded(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			g, err := ReadGraph(data, f+".exp")
+			g, err := readGraph(data, f+".exp")
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -31,7 +31,6 @@ type About struct {
 	// Whole is the clone or bundle around it, which is what can be started, stopped and
 	// moved; "" if it can itself.
 	Whole string
-	Notes []Note
 }
 
 // Tell explains a resource of the configuration.

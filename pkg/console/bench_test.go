@@ -32,7 +32,7 @@ func BenchmarkPage(b *testing.B) {
 	}
 	p := &page{}
 	for b.Loop() {
-		pic, err := Draw(root, nil, now)
+		pic, err := drawOf(root, nil, now)
 		if err != nil {
 			b.Fatal(err)
 		}

@@ -11,7 +11,6 @@ import (
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/health"
-	"github.com/quorate/quorate/pkg/health/loss"
 )
 
 // Tone is how a state is to be taken: the class of its element.
@@ -98,12 +97,6 @@ type Owner struct{ Node, Role string }
 type Note struct {
 	Sentence string
 	At       time.Time
-}
-
-// Draw works out the picture of a whole CIB. Without a status of the daemon what only
-// that knows is unknown.
-func Draw(root *cib.Element, st *client.Status, now time.Time) (*Picture, error) {
-	return drawWith(health.Input{Root: root, Local: st, Now: now, Analyze: loss.Analyze})
 }
 
 // drawWith also takes into account what the other members report.

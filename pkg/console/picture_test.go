@@ -10,6 +10,8 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/edit"
+	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/health/loss"
 )
 
 // small is a cluster of two nodes: a runs the address and failed to run mail, b has left;
@@ -46,7 +48,7 @@ func document(t *testing.T) *cib.Element {
 // known is said to be.
 func TestDraw(t *testing.T) {
 	root := document(t)
-	pic, err := Draw(root, &client.Status{Node: "a", View: ccm.View{Quorum: true, DC: "a", Reason: "quorum: 200 of 300 votes"},
+	pic, err := drawOf(root, &client.Status{Node: "a", View: ccm.View{Quorum: true, DC: "a", Reason: "quorum: 200 of 300 votes"},
 		Peers: []ccm.PeerStatus{{Name: "c", Type: "arbiter", Status: "dead"}}, Problems: []string{"the disk is full"}}, now)
 	if err != nil {
 		t.Fatal(err)
@@ -75,10 +77,10 @@ func TestDraw(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if pic, err = Draw(lost, nil, now); err != nil || !strings.HasPrefix(pic.Nodes[0].State, "lost") || !strings.Contains(pic.Resources[0].State, "not known") || pic.Resources[0].Tone != Bad {
+	if pic, err = drawOf(lost, nil, now); err != nil || !strings.HasPrefix(pic.Nodes[0].State, "lost") || !strings.Contains(pic.Resources[0].State, "not known") || pic.Resources[0].Tone != Bad {
 		t.Errorf("a lost owner: %+v %+v %v", pic.Nodes[0], pic.Resources[0], err)
 	}
-	if pic, err = Draw(root, nil, now); err != nil || pic.Quorum != Idle || pic.Reason != "whether there is quorum is not known" {
+	if pic, err = drawOf(root, nil, now); err != nil || pic.Quorum != Idle || pic.Reason != "whether there is quorum is not known" {
 		t.Errorf("without the daemon: %+v %v", pic, err)
 	}
 }
@@ -93,7 +95,7 @@ func TestPage(t *testing.T) {
 	root := document(t)
 	draw := func(p *page) *page {
 		t.Helper()
-		pic, err := Draw(root, nil, now)
+		pic, err := drawOf(root, nil, now)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -152,4 +154,10 @@ func TestTell(t *testing.T) {
 	if _, err = Tell(document(t), "nobody", now); err == nil {
 		t.Error("an unknown resource is explained")
 	}
+}
+
+// drawOf works out the picture of a whole CIB. Without a status of the daemon what only
+// that knows is unknown.
+func drawOf(root *cib.Element, st *client.Status, now time.Time) (*Picture, error) {
+	return drawWith(health.Input{Root: root, Local: st, Now: now, Analyze: loss.Analyze})
 }

@@ -21,7 +21,7 @@ func TestRealServersAreShown(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	pic, err := Draw(root, nil, now)
+	pic, err := drawOf(root, nil, now)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -22,14 +22,9 @@ import (
 // DefaultArbiterDir is where an arbiter keeps what must survive.
 var DefaultArbiterDir = filepath.Join(paths.State, "arbiter")
 
-// RunArbiter is the third voter of two nodes: it promises views, keeps the
-// configuration on its disk, confirms leases, and runs nothing. It returns when
-// ctx has ended and the nodes can do without its vote, or when it cannot start.
-func RunArbiter(ctx context.Context, o Options, log *slog.Logger) error {
-	return runArbiter(ctx, context.Background(), o, log)
-}
-
-// runArbiter is [RunArbiter]; when hurry ends too, it does not wait for the nodes.
+// runArbiter is the third voter of two nodes: it promises views, keeps the configuration on its
+// disk, confirms leases, and runs nothing. It returns when it cannot start, or when ctx has ended
+// and the nodes can do without its vote. When hurry ends too, it does not wait for them.
 func runArbiter(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	s := new(settings)
 	conf, remarks, err := hacf.Load(filepath.Join(o.ConfigDir, "ha.cf"), o.Self, hacf.Options{})

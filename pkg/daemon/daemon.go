@@ -102,7 +102,6 @@ type Daemon struct {
 // electorate is what the daemon asks of who votes; *ccm.Node is one.
 type electorate interface {
 	IsHeardBy(name string) bool
-	ChangeVoter(ctx context.Context, requestID string, c agree.VoterChange) error
 	Electorate() []agree.Elector
 	QuorumWithout(names []string) bool
 	Beats() ccm.BeatStats

@@ -36,11 +36,8 @@ type Options struct {
 	namedByHost bool
 }
 
-// More defaults of Options.
-const (
-	DefaultRunDir  = "/var/run/heartbeat"
-	DefaultOCFRoot = "/usr/lib/ocf"
-)
+// DefaultOCFRoot is where OCF agents are installed.
+const DefaultOCFRoot = "/usr/lib/ocf"
 
 // nodeID reads the id of this node from hb_uuid, or makes one. Heartbeat kept a UUID there,
 // which stays. A new id is a number, in the last 8 of the 16 bytes: crmsh makes XML ids of it

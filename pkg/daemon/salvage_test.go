@@ -14,6 +14,7 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
+	"github.com/quorate/quorate/ccm/link"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/config/history"
 	"github.com/quorate/quorate/pkg/node/nodecore"
@@ -36,7 +37,10 @@ func openState(t *testing.T, dir string, changes int) *cib.Element {
 	defer versions.Close()
 	rep := nodecore.NewReplica(func() {})
 	node, err := ccm.Start(t.Context(), ccm.Config{Node: "a", Nodes: []string{"a"}, StateDir: dir, Replica: rep, Timing: timing,
-		Quorum: []string{"majority"}, Logger: slog.New(slog.DiscardHandler), Transport: ccm.NewMemNetwork(1).Transport()})
+		Quorum: []string{"majority"}, Logger: slog.New(slog.DiscardHandler), Transport: func(life ccm.Life) (ccm.Transport, error) {
+			return link.Open(t.Context(), link.Config{Self: life.Node, Nodes: []string{life.Node}, Incarnation: life.Incarnation, Keepalive: timing.Beat, Deadtime: timing.Deadtime,
+				Keys: link.Keys{Sign: 1, ByID: map[int]link.Key{1: {Method: link.SHA256, Secret: []byte("secret")}}}})
+		}})
 	must(err)
 	defer node.Close()
 	for v, next := node.View(); changes > 0 && !v.Quorum; v, next = node.View() {

@@ -5,19 +5,12 @@ import (
 	"context"
 	"encoding/json"
 
-	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/health"
 )
-
-// Node explains a node as the command prints it, for a result of the policy engine on a
-// document.
-func Node(root *cib.Element, res *pengine.Result, n pengine.Node) string {
-	return health.FateOf(root, res, n).String()
-}
 
 // node answers about a node.
 func (f *flags) node(ctx context.Context, env *cli.Env, doc *source.Document, res *pengine.Result, n pengine.Node) error {

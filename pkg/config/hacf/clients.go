@@ -48,7 +48,7 @@ func (p *parser) child(rest string, failfast bool) {
 		p.warnf(remedy, "%s works with Heartbeat's own daemon only: the line starts nothing", path.Base(w[1]))
 		return
 	}
-	c := Child{User: w[0], Path: w[1], Args: w[2:], Builtin: Builtin(w[1]), Failfast: failfast, Line: p.line}
+	c := Child{User: w[0], Path: w[1], Args: w[2:], Builtin: Builtin(w[1]), Line: p.line}
 	if note := builtins[c.Builtin]; c.Builtin != "" && note != "" {
 		p.warnf("remove the line", "%s %s", c.Builtin, note)
 	}
@@ -57,40 +57,6 @@ func (p *parser) child(rest string, failfast bool) {
 		p.warnf("", "Directive failfast is not implemented yet: the program is restarted, the node is not rebooted")
 	}
 	p.cfg.Children = append(p.cfg.Children, c)
-}
-
-// defaultAuth are the rules that hold without apiauth lines. pingd is open to
-// the account that ha.cf runs it under as well as to root.
-var defaultAuth = []ClientAuth{
-	{Client: "ipfail", UIDs: []string{"hacluster"}},
-	{Client: "ccm", UIDs: []string{"hacluster"}},
-	{Client: "ping", GIDs: []string{"haclient"}},
-	{Client: "lha-snmpagent", UIDs: []string{"root"}},
-	{Client: "anon", GIDs: []string{"haclient"}},
-	{Client: "cib", UIDs: []string{"hacluster"}},
-	{Client: "attrd", UIDs: []string{"hacluster"}},
-	{Client: "crmd", UIDs: []string{"hacluster"}},
-	{Client: "stonithd", UIDs: []string{"root"}},
-	{Client: "mgmtd", UIDs: []string{"root"}},
-	{Client: "pingd", UIDs: []string{"root", "hacluster"}, GIDs: []string{"haclient"}},
-}
-
-// Auth returns the rule for a client: its apiauth line, else its built-in
-// rule, else the line for "default". ok is false when there is none.
-func (c *Config) Auth(client string) (rule ClientAuth, ok bool) {
-	for _, list := range [][]ClientAuth{c.Apiauth, defaultAuth} {
-		for _, a := range list {
-			if a.Client == client {
-				return a, true
-			}
-		}
-	}
-	for _, a := range c.Apiauth {
-		if a.Client == "default" {
-			return a, true
-		}
-	}
-	return ClientAuth{}, false
 }
 
 func (p *parser) apiauth(rest string) {

@@ -56,7 +56,7 @@ type Config struct {
 
 	// Children are the programs of "respawn" and "failfast", in file order.
 	Children []Child
-	// Apiauth are the explicit apiauth lines; see [Config.Auth].
+	// Apiauth are the apiauth lines.
 	Apiauth []ClientAuth
 	// CRM tells who manages resources.
 	CRM CRMMode
@@ -168,9 +168,7 @@ type Child struct {
 	// Builtin is the name of the part of this program that answers for Path
 	// ("pingd", "ipfail", "ccm", …), or "" for a program to execute.
 	Builtin string
-	// Failfast asks for a reboot when the program dies abnormally.
-	Failfast bool
-	Line     int
+	Line    int
 }
 
 // ClientAuth says which processes may speak under a client's name: those with

@@ -266,24 +266,14 @@ func TestNoEffectIsSaidOnce(t *testing.T) {
 	}
 }
 
-func TestAuth(t *testing.T) {
-	c, _ := mustParse(t, base+"respawn hacluster /usr/lib/heartbeat/pingd\n")
-	a, ok := c.Auth("pingd")
-	if !ok || !reflect.DeepEqual(a.UIDs, []string{"root", "hacluster"}) {
-		t.Errorf("pingd: %+v", a)
+func TestApiauth(t *testing.T) {
+	c, _ := mustParse(t, base+"apiauth pingd gid=haclient uid=hacluster,joe\napiauth default gid=users\n")
+	for i := range c.Apiauth {
+		c.Apiauth[i].Line = 0
 	}
-	if _, ok := c.Auth("mine"); ok {
-		t.Error("an unknown client has a rule")
-	}
-	c, _ = mustParse(t, base+"apiauth pingd gid=haclient uid=hacluster,joe\napiauth default gid=users\n")
-	if a, _ = c.Auth("pingd"); !reflect.DeepEqual(a.UIDs, []string{"hacluster", "joe"}) || a.GIDs[0] != "haclient" {
-		t.Errorf("pingd: %+v", a)
-	}
-	if a, ok = c.Auth("mine"); !ok || a.GIDs[0] != "users" {
-		t.Errorf("default: %+v", a)
-	}
-	if a, _ = c.Auth("ccm"); a.UIDs[0] != "hacluster" {
-		t.Errorf("default covers a built-in: %+v", a)
+	want := []ClientAuth{{Client: "pingd", UIDs: []string{"hacluster", "joe"}, GIDs: []string{"haclient"}}, {Client: "default", GIDs: []string{"users"}}}
+	if !reflect.DeepEqual(c.Apiauth, want) {
+		t.Errorf("got %+v, want %+v", c.Apiauth, want)
 	}
 }
 

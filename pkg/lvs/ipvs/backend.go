@@ -15,8 +15,6 @@ type Backend interface {
 	// what others changed meanwhile is repaired, and counted. A table that is not
 	// valid changes nothing ([ErrInvalid]). What [Backend.Read] fills in is not looked at.
 	Apply(ctx context.Context, t Table) error
-	// Clear removes everything that Apply had put into the kernel.
-	Clear(ctx context.Context) error
 	// Change makes single changes, in order. One that cannot be made keeps none behind
 	// it away; the error joins a [*ChangeError] for each, with [ErrServiceExists],
 	// [ErrNoService], [ErrDestinationExists], [ErrNoDestination] or [ErrNoScheduler].

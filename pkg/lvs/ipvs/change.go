@@ -69,13 +69,6 @@ func Failures(err error) (out []*ChangeError) {
 	return out
 }
 
-// With is the table after a change; the table itself stays as it is.
-func (t Table) With(c Change) (Table, error) {
-	e := newEditor(t)
-	err := e.do(c)
-	return e.t, err
-}
-
 // editor makes many changes of one table.
 type editor struct {
 	t Table

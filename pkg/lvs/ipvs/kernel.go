@@ -230,9 +230,6 @@ func (k *Kernel) Apply(ctx context.Context, t Table) error {
 	})
 }
 
-// Clear implements [Backend].
-func (k *Kernel) Clear(ctx context.Context) error { return k.Apply(ctx, nil) }
-
 // Zero implements [Backend].
 func (k *Kernel) Zero(_ context.Context, s *Service) error {
 	return with(func(w *genl) error {

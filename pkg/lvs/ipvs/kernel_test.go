@@ -64,7 +64,7 @@ func TestKernelTable(t *testing.T) {
 		if left := Diff(have, table, nil); len(left) > 0 || len(have) != 4 || k.Repairs() != 1 {
 			t.Errorf("%d repairs, the kernel lacks %v of\n%s", k.Repairs(), left, have.Rules())
 		}
-		if err := k.Clear(ctx); err != nil {
+		if err := k.Apply(ctx, nil); err != nil {
 			return err
 		}
 		if have, err = k.Read(ctx); err != nil || len(have) != 1 || have[0].Key() != other.Service.Key() {

@@ -63,11 +63,6 @@ func (n Names) service(s *Service) string {
 	return fmt.Sprintf("%-4s %s", s.Protocol, n.addr(s.Protocol, s.Addr))
 }
 
-// Text is the table as "ipvsadm -L -n" prints it.
-func (t Table) Text() string {
-	return "IP Virtual Server version 1.2.1 (size=4096)\n" + t.Print(Connections, Names{})
-}
-
 // Print is the table in one view, without the line that names the kernel's version.
 func (t Table) Print(v View, names Names) string {
 	var b strings.Builder

@@ -116,3 +116,8 @@ func mixed(t Table) bool {
 	}
 	return false
 }
+
+// Text is the table as "ipvsadm -L -n" prints it.
+func (t Table) Text() string {
+	return "IP Virtual Server version 1.2.1 (size=4096)\n" + t.Print(Connections, Names{})
+}

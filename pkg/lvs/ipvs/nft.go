@@ -182,9 +182,6 @@ func (c content) has(t Table) bool {
 	return true
 }
 
-// Clear implements [Backend].
-func (n *NFT) Clear(ctx context.Context) error { return n.Apply(ctx, nil) }
-
 // edit changes what the kernel has, whoever put it there.
 func edit(f func(c *content) (Table, error)) error {
 	return alone(func(w *wire) error {

@@ -146,7 +146,7 @@ func TestNFTDistributes(t *testing.T) {
 		}
 		return err
 	})
-	in(t, w.director, func() error { return n.Clear(context.Background()) })
+	in(t, w.director, func() error { return n.Apply(context.Background(), nil) })
 	in(t, w.director, func() error {
 		out, err := exec.Command("nft", "list", "ruleset").Output()
 		if len(out) > 0 {
@@ -290,7 +290,7 @@ func BenchmarkNFT(b *testing.B) {
 		name string
 		do   func(i int) error
 	}{
-		{"reload", func(int) error { return errors.Join(n.Clear(ctx), n.Apply(ctx, big)) }},
+		{"reload", func(int) error { return errors.Join(n.Apply(ctx, nil), n.Apply(ctx, big)) }},
 		{"unchanged", func(int) error { return n.Apply(ctx, big) }},
 		{"one-weight", func(i int) error { return n.Apply(ctx, []Table{less, big}[i%2]) }},
 		{"after-others", func(i int) error {

@@ -166,13 +166,6 @@ func blockedSentence(resource, node, why string) string {
 	return fmt.Sprintf("%[1]s is blocked: its stop failed on %[2]s, and %[2]s is not fenced because %[3]s; fix the cause, make sure that it is stopped, then run: crm_resource --cleanup --resource %[1]s", resource, node, why)
 }
 
-// Brakes returns a sentence for everything that the DC holds back, from a document with
-// its status: restarts that back off, blocked stops, and a plan that cannot be carried out.
-func Brakes(root *cib.Element, now time.Time) (out []string) {
-	EachBrake(root, now, func(_, sentence string) { out = append(out, sentence) })
-	return out
-}
-
 // EachBrake is [Brakes] with the resource that each sentence is about, or for a plan the DC.
 func EachBrake(root *cib.Element, now time.Time, found func(object, sentence string)) {
 	for _, state := range root.First("status").All("node_state") {

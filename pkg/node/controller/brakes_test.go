@@ -13,7 +13,7 @@ import (
 // wantBrake fails unless the status on a node holds the text; "" wants no brake at all.
 func (w *world) wantBrake(node, text string) {
 	w.t.Helper()
-	if got := strings.Join(Brakes(w.nodes[node].m.Document(), w.now), "\n"); !strings.Contains(got, text) || text == "" && got != "" {
+	if got := strings.Join(brakeSentences(w.nodes[node].m.Document(), w.now), "\n"); !strings.Contains(got, text) || text == "" && got != "" {
 		w.t.Fatalf("brakes on %s: %q, want %q\n%s", node, got, text, strings.Join(w.log[max(0, len(w.log)-40):], "\n"))
 	}
 }
@@ -228,4 +228,11 @@ func TestRejectedStartFencesNobody(t *testing.T) {
 			}
 		}
 	}
+}
+
+// brakeSentences returns a sentence for everything that the DC holds back, from a document with
+// its status: restarts that back off, blocked stops, and a plan that cannot be carried out.
+func brakeSentences(root *cib.Element, now time.Time) (out []string) {
+	EachBrake(root, now, func(_, sentence string) { out = append(out, sentence) })
+	return out
 }

@@ -16,7 +16,6 @@ import (
 
 // dc is what only the DC knows. It is made anew with each view.
 type dc struct {
-	view     ccm.View
 	nodes    map[string]*nodeStatus
 	round    uint64          // of the join
 	waiting  map[string]bool // members that have not answered the join offer
@@ -164,7 +163,7 @@ func (d *dc) byName(name string) *nodeStatus { return d.nodes[name] }
 
 func (m *Machine) becomeDC() {
 	m.rounds++
-	d := &dc{round: m.rounds, view: m.view, nodes: map[string]*nodeStatus{}, waiting: map[string]bool{}, silent: map[string]time.Duration{},
+	d := &dc{round: m.rounds, nodes: map[string]*nodeStatus{}, waiting: map[string]bool{}, silent: map[string]time.Duration{},
 		deadline: map[int]time.Time{}, adopted: map[string]int{}, carried: map[string]carriedOp{}, changed: map[string]bool{}, striking: map[string]string{},
 		pins: pins{over: map[string]bool{}}, renewals: map[historyAt]int{}}
 	m.dc, d.recalled = d, m.recollections()

@@ -5,7 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/lrm"
+	"github.com/quorate/quorate/pengine"
+
 	"github.com/quorate/quorate/lrm/lrmcore"
 )
 
@@ -77,7 +78,7 @@ func TestHistoryFields(t *testing.T) {
 	op := e.Children[0]
 	for k, want := range map[string]string{"id": "app_last_0", "operation_key": "app_start_0", "operation": "start", "transition-key": "3:4:0:uuid",
 		"call-id": "17", "rc-code": "0", "op-status": "0", "interval": "0", "last-rc-change": "1000", "exec-time": "1234", "queue-time": "56",
-		"op-digest": lrm.Digest(map[string]string{"state": "/run/x"}), "on_node": "n1", "exit-reason": "why",
+		"op-digest": pengine.OpDigest(map[string]string{"state": "/run/x"}, false), "on_node": "n1", "exit-reason": "why",
 		"transition-magic": "0:0;3:4:0:uuid"} {
 		if op.Get(k) != want {
 			t.Errorf("%s is %q, want %q", k, op.Get(k), want)

@@ -180,9 +180,6 @@ func (e *Edits) take(from string, m editMessage) {
 	}
 }
 
-// Waiting is how many changes wait for the answer of the DC.
-func (e *Edits) Waiting() int { return len(e.waiting) }
-
 func (e *Edits) send(to string, m *editMessage) {
 	b, err := json.Marshal(m)
 	if err != nil {

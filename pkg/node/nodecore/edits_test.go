@@ -39,8 +39,8 @@ func TestEditsWithOneID(t *testing.T) {
 	if err := e.Message("n2", done); err != nil || len(got) != 2 {
 		t.Fatalf("answered: %v, want both (%v)", got, err)
 	}
-	if e.Waiting() != 0 {
-		t.Fatalf("%d still waiting", e.Waiting())
+	if len(e.waiting) != 0 {
+		t.Fatalf("%d still waiting", len(e.waiting))
 	}
 	if err := e.Message("n2", []byte("{")); err == nil {
 		t.Error("half a message is taken")

@@ -61,13 +61,6 @@ func (s *Sink) Put(r Record) {
 	s.changed.Broadcast()
 }
 
-// Broken reports whether the last attempt failed.
-func (s *Sink) Broken() bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.broken
-}
-
 func (s *Sink) run() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

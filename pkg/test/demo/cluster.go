@@ -35,7 +35,7 @@ func newCluster(o Options, s *story) (*cluster, error) {
 	}
 	files := map[string]string{workload.DiskPath: disk.Path()}
 	maps.Copy(files, o.files)
-	l, err := labcluster.New(o.Binary, lab.Options{Segments: []string{segPub, segBeat}, Files: files, TempDir: o.TempDir})
+	l, err := labcluster.New("", lab.Options{Segments: []string{segPub, segBeat}, Files: files, TempDir: o.TempDir})
 	if err != nil {
 		disk.Close()
 		return nil, err

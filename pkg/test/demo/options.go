@@ -9,8 +9,6 @@ import (
 type Options struct {
 	// Out takes the narration.
 	Out io.Writer
-	// Binary is the program under test; empty means the running one.
-	Binary string
 	// SeedTimers uses keepalive 3 and deadtime 10 in place of short ones.
 	SeedTimers bool
 	// Probe is the time between two questions of the client; 0 means 10 ms.

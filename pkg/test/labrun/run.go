@@ -19,14 +19,10 @@ import (
 
 // Options of Run.
 type Options struct {
-	// Binary is the program under test; empty means this one.
-	Binary string
 	// Out takes what happens.
 	Out io.Writer
 	// Keep keeps the logs.
 	Keep bool
-	// TempDir is where the lab is built; empty means os.TempDir.
-	TempDir string
 }
 
 // runner plays one scenario.
@@ -53,7 +49,7 @@ func Run(ctx context.Context, sc *sim.Scenario, o Options) error {
 	if err := Refuse(sc); err != nil {
 		return err
 	}
-	c, err := labcluster.New(o.Binary, lab.Options{Segments: []string{"net"}, TempDir: o.TempDir})
+	c, err := labcluster.New("", lab.Options{Segments: []string{"net"}})
 	if err != nil {
 		return err
 	}

@@ -52,9 +52,7 @@ type Result struct {
 	// the cluster waited until a lost disk was put back.
 	NeedsAdmin int
 	// Excused counts resources held twice because an agent had lied.
-	Excused int
-	// Stopped tells that the run was ended before its time.
-	Stopped   bool
+	Excused   int
 	Violation *Violation
 }
 

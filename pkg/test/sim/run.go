@@ -63,7 +63,7 @@ func (s *sim) play() {
 		s.checks.watchFronts()
 	}
 	s.run(int64(sc.Length))
-	if sc.Settle && !sc.RandomViews && !sc.DirectedViews && s.stats.Violation == nil && !s.stats.Stopped {
+	if sc.Settle && !sc.RandomViews && !sc.DirectedViews && s.stats.Violation == nil {
 		s.settle()
 	}
 	s.end()
@@ -78,7 +78,7 @@ func (s *sim) settle() {
 	why, excused := "", false
 	for step := int64(s.timing.Beat); ; {
 		s.run(s.now + step)
-		if s.stats.Violation != nil || s.stats.Stopped {
+		if s.stats.Violation != nil {
 			return
 		}
 		if why = s.checks.whole(); why == "" {
@@ -114,7 +114,7 @@ func (s *sim) settle() {
 	views, starts := s.stats.Views, s.stats.Starts
 	s.run(s.now + int64(settleTail))
 	switch {
-	case s.stats.Violation != nil || s.stats.Stopped:
+	case s.stats.Violation != nil:
 	case s.stats.Views != views:
 		s.fail("I8", "%d more views although nothing fails", s.stats.Views-views)
 	case s.stats.Starts != starts:

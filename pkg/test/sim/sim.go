@@ -33,8 +33,6 @@ type sim struct {
 	// devices are the fence devices that do something wrong, and until when.
 	devices map[deviceFault]int64
 
-	// ops draws durations of operations, disks and the policy engine.
-	ops *rng
 	// armed are the steps that wait for a moment.
 	armed []*Step
 	// quiet: all faults are over.
@@ -61,12 +59,10 @@ type Options struct {
 	Plant Plant
 	// Progress, if set, is called now and then with the virtual time.
 	Progress func(at, end time.Duration)
-	// Stop, if set, is asked now and then; true ends the run early.
-	Stop func() bool
 }
 
 func newSim(sc *Scenario, o Options) (*sim, error) {
-	s := &sim{sc: sc, opts: o, byName: map[string]*node{}, rsc: map[string]*resource{}, devices: map[deviceFault]int64{}, ops: newRNG(o.Seed, 1), wire: newRNG(o.Seed, 31)}
+	s := &sim{sc: sc, opts: o, byName: map[string]*node{}, rsc: map[string]*resource{}, devices: map[deviceFault]int64{}, wire: newRNG(o.Seed, 31)}
 	var err error
 	s.timing, err = agree.NewTiming(agree.TimingOptions{Keepalive: sc.Keepalive, Deadtime: sc.Deadtime, Initdead: sc.Initdead, Watchdog: sc.Watchdog})
 	if err != nil {
@@ -159,10 +155,6 @@ func (s *sim) run(until int64) {
 		if i%65536 == 65535 {
 			if s.opts.Progress != nil {
 				s.opts.Progress(time.Duration(s.now), s.sc.length())
-			}
-			if s.opts.Stop != nil && s.opts.Stop() {
-				s.stats.Stopped = true
-				return
 			}
 		}
 		e := s.q.pop()

@@ -59,11 +59,3 @@ func (c *call) standby(ctx context.Context) error {
 	c.fallback = new("off")
 	return c.print(ctx, doc, transient)
 }
-
-// StandbyOp is the change of crm_standby that takes a node of the configuration out of
-// service or back into it; ok is false for an unknown node.
-func StandbyOp(root *cib.Element, name, value string) (op cib.Op, ok bool) {
-	id, name := nodeID(root, name)
-	p, which := nodePlace(id, name, false), pick{name: standby}
-	return p.update(p.find(root, which), which, value), id != ""
-}

@@ -309,20 +309,6 @@ func (p *printer) failures() {
 	}
 }
 
-// FailedAction is an action that failed, as crm_mon lists it.
-type FailedAction struct {
-	// Resource is the id, Node the name; Sentence names both.
-	Resource, Node, Sentence string
-}
-
-// FailedActions returns them for a result of the policy engine.
-func FailedActions(res *pengine.Result) (out []FailedAction) {
-	for _, f := range health.FailedActions(res, func(_, _ string) bool { return true }) {
-		out = append(out, FailedAction{f.Resource, f.Node.Name(), f.Sentence(res.Now.Location(), false)})
-	}
-	return out
-}
-
 // tickets lists the tickets that this cluster knows.
 func (p *printer) tickets() {
 	titled := false

@@ -23,10 +23,6 @@ func NewMasker(patterns []string) (*Masker, error) {
 	return &Masker{names}, nil
 }
 
-// Value masks the value of a variable: all of it if the name is secret, otherwise the
-// secrets inside.
-func (m *Masker) Value(name, value string) string { return m.names.Value(name, value) }
-
 // Text masks a line of a log or of a configuration file.
 func (m *Masker) Text(line string) string { return m.names.Text(line) }
 

@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pengine/simulate"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
@@ -226,8 +225,8 @@ func TestSaved(t *testing.T) {
 		}
 		return b
 	}
-	g, err := simulate.ReadGraph(read("graph"), "graph")
-	if err != nil || len(g.Actions) == 0 {
+	g, err := cib.Parse(read("graph"), "graph")
+	if err != nil || g.Name != "transition_graph" || g.Path("synapse", "action_set") == nil {
 		t.Errorf("graph: %v, %+v", err, g)
 	}
 	if dot := string(read("dot")); !strings.HasPrefix(dot, " digraph") || !strings.HasSuffix(dot, "}\n") {

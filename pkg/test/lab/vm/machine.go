@@ -334,9 +334,6 @@ func (m *Machine) signal(s syscall.Signal) error {
 	return r.cmd.Process.Signal(s)
 }
 
-// Pause stops the machine with its clocks: it cannot know how long it was away.
-func (m *Machine) Pause() error { return m.do("stop", nil) }
-
 // Resume undoes Pause.
 func (m *Machine) Resume() error { return m.do("cont", nil) }
 

@@ -161,13 +161,6 @@ func (m *Machine) lastWords() string {
 	return strings.Join(lines[max(0, len(lines)-5):], "\n")
 }
 
-// Boots returns how often the machine has become ready so far.
-func (m *Machine) Boots() int {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.boots
-}
-
 // AwaitBoot waits until the machine has become ready as often as n says: one more
 // than [Machine.Boots] for a reset. An emulated machine stands still in the first lines
 // of its kernel now and then: at half the time of ctx it is reset.

@@ -10,25 +10,25 @@ import (
 	"github.com/quorate/quorate/pengine"
 )
 
-// ErrNotAGraph tells that a document is not a transition graph.
-var ErrNotAGraph = errors.New("not a transition graph")
+// errNotAGraph tells that a document is not a transition graph.
+var errNotAGraph = errors.New("not a transition graph")
 
-// ReadGraph reads the XML form of a transition graph. A synapse with several
+// readGraph reads the XML form of a transition graph. A synapse with several
 // actions becomes one action each, with the same inputs. Errors wrap
-// ErrNotAGraph or are a *cib.ParseError.
-func ReadGraph(data []byte, file string) (*pengine.Graph, error) {
+// errNotAGraph or are a *cib.ParseError.
+func readGraph(data []byte, file string) (*pengine.Graph, error) {
 	root, err := cib.Parse(data, file)
 	if err != nil {
 		return nil, err
 	}
 	if root.Name != "transition_graph" {
-		return nil, fmt.Errorf("%s:%d: <%s>: %w", file, root.Line, root.Name, ErrNotAGraph)
+		return nil, fmt.Errorf("%s:%d: <%s>: %w", file, root.Line, root.Name, errNotAGraph)
 	}
 	g := &pengine.Graph{}
 	for _, a := range root.Attrs {
 		if a.Name == "transition_id" {
 			if g.TransitionID, err = strconv.Atoi(a.Value); err != nil {
-				return nil, fmt.Errorf("%s:%d: transition_id %q is not a number: %w", file, root.Line, a.Value, ErrNotAGraph)
+				return nil, fmt.Errorf("%s:%d: transition_id %q is not a number: %w", file, root.Line, a.Value, errNotAGraph)
 			}
 			continue
 		}
@@ -51,7 +51,7 @@ func readSynapse(g *pengine.Graph, s *cib.Element, file string) error {
 	if p, ok := s.Lookup("priority"); ok {
 		var err error
 		if priority, err = cib.ParseScore(p); err != nil {
-			return fmt.Errorf("%s:%d: the priority %q of synapse %s is not a score: %w", file, s.Line, p, s.ID(), ErrNotAGraph)
+			return fmt.Errorf("%s:%d: the priority %q of synapse %s is not a score: %w", file, s.Line, p, s.ID(), errNotAGraph)
 		}
 	}
 	var inputs []int
@@ -69,7 +69,7 @@ func readSynapse(g *pengine.Graph, s *cib.Element, file string) error {
 	}
 	set := s.First("action_set")
 	if set == nil {
-		return fmt.Errorf("%s:%d: synapse %s has no action_set: %w", file, s.Line, s.ID(), ErrNotAGraph)
+		return fmt.Errorf("%s:%d: synapse %s has no action_set: %w", file, s.Line, s.ID(), errNotAGraph)
 	}
 	for _, e := range set.Children {
 		kind, ok := kinds[e.Name]
@@ -89,7 +89,7 @@ func readSynapse(g *pengine.Graph, s *cib.Element, file string) error {
 func actionID(e *cib.Element, file string) (int, error) {
 	id, err := strconv.Atoi(e.ID())
 	if err != nil {
-		return 0, fmt.Errorf("%s:%d: the id %q of <%s> is not a number: %w", file, e.Line, e.ID(), e.Name, ErrNotAGraph)
+		return 0, fmt.Errorf("%s:%d: the id %q of <%s> is not a number: %w", file, e.Line, e.ID(), e.Name, errNotAGraph)
 	}
 	return id, nil
 }
@@ -116,7 +116,7 @@ func readAction(e *cib.Element, kind pengine.ActionKind, file string) (*pengine.
 	}
 	if rc := strings.TrimSpace(a.Param("CRM_meta_op_target_rc")); rc != "" {
 		if a.TargetRC, err = strconv.Atoi(rc); err != nil {
-			return nil, fmt.Errorf("%s:%d: the return code %q of action %d is not a number: %w", file, e.Line, rc, id, ErrNotAGraph)
+			return nil, fmt.Errorf("%s:%d: the return code %q of action %d is not a number: %w", file, e.Line, rc, id, errNotAGraph)
 		}
 	}
 	return a, nil

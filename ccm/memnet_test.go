@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// MemNetwork is a network in memory for tests, also under testing/synctest: its
+// memNetwork is a network in memory, also under testing/synctest: its
 // transports keep the contract of [Transport] and fail as they are told.
-type MemNetwork struct {
+type memNetwork struct {
 	// Clock must be the one of the nodes; nil means [Boottime].
 	Clock func() int64
 	// Latency of every frame; 0 means 200 microseconds.
@@ -32,21 +32,21 @@ type memFrame struct {
 	msg bool
 }
 
-// NewMemNetwork makes a network that loses nothing.
-func NewMemNetwork(seed uint64) *MemNetwork {
-	return &MemNetwork{nodes: map[string]*memTransport{}, cut: map[[2]string]bool{}, rng: rand.New(rand.NewPCG(seed, 1)), pipes: map[[2]string]*memPipe{}}
+// newMemNetwork makes a network that loses nothing.
+func newMemNetwork(seed uint64) *memNetwork {
+	return &memNetwork{nodes: map[string]*memTransport{}, cut: map[[2]string]bool{}, rng: rand.New(rand.NewPCG(seed, 1)), pipes: map[[2]string]*memPipe{}}
 }
 
 // Cut drops everything from one node to another, or ends that. Messages on
 // their way are dropped: the session is over.
-func (w *MemNetwork) Cut(from, to string, cut bool) {
+func (w *memNetwork) Cut(from, to string, cut bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.cut[[2]string{from, to}] = cut
 }
 
 // Isolate cuts a node off in both directions, or ends that.
-func (w *MemNetwork) Isolate(node string, cut bool) {
+func (w *memNetwork) Isolate(node string, cut bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for other := range w.nodes {
@@ -58,7 +58,7 @@ func (w *MemNetwork) Isolate(node string, cut bool) {
 }
 
 // Loss drops this share of the datagrams.
-func (w *MemNetwork) Loss(share float64) {
+func (w *memNetwork) Loss(share float64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.loss = share
@@ -66,7 +66,7 @@ func (w *MemNetwork) Loss(share float64) {
 
 // Transport returns the function for [Config.Transport]. A node that is started
 // again takes the place of its former life.
-func (w *MemNetwork) Transport(peers ...string) func(Life) (Transport, error) {
+func (w *memNetwork) Transport(peers ...string) func(Life) (Transport, error) {
 	return func(l Life) (Transport, error) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
@@ -78,7 +78,7 @@ func (w *MemNetwork) Transport(peers ...string) func(Life) (Transport, error) {
 	}
 }
 
-func (w *MemNetwork) now() int64 {
+func (w *memNetwork) now() int64 {
 	if w.Clock != nil {
 		return w.Clock()
 	}
@@ -86,7 +86,7 @@ func (w *MemNetwork) now() int64 {
 }
 
 // post puts a frame on its way. Called with mu held.
-func (w *MemNetwork) post(from *memTransport, to string, kind EventKind, class Class, payload []byte) {
+func (w *memNetwork) post(from *memTransport, to string, kind EventKind, class Class, payload []byte) {
 	dst := w.nodes[to]
 	if dst == nil || w.nodes[from.life.Node] != from || w.cut[[2]string{from.life.Node, to}] {
 		return
@@ -114,7 +114,7 @@ func (w *MemNetwork) post(from *memTransport, to string, kind EventKind, class C
 }
 
 // land delivers the oldest frame of a pipe.
-func (w *MemNetwork) land(key [2]string) {
+func (w *memNetwork) land(key [2]string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	p := w.pipes[key]
@@ -128,9 +128,9 @@ func (w *MemNetwork) land(key [2]string) {
 	f.to.push(f.ev)
 }
 
-// memTransport is one life of one node on a MemNetwork.
+// memTransport is one life of one node on a memNetwork.
 type memTransport struct {
-	w      *MemNetwork
+	w      *memNetwork
 	life   Life
 	peers  []string
 	events chan TransportEvent

@@ -1,9 +1,9 @@
-package lrm
+package pengine
 
 import "testing"
 
 // The wanted values are what crm_resource --digests of Pacemaker 2.1.5 prints.
-func TestDigest(t *testing.T) {
+func TestOpDigest(t *testing.T) {
 	ip := func(nic string) map[string]string {
 		return map[string]string{"ip": "10.0.0.1", "cidr_netmask": "24", "nic": nic, "CRM_meta_timeout": "20000", "crm_feature_set": "3.16.2"}
 	}
@@ -19,8 +19,8 @@ func TestDigest(t *testing.T) {
 		{ip("a\nb"), "7ba57c84c2c3eda37e589886c22c674b"},
 		{ip("aüb"), "dbd3dd9319af7ae892760e54eeade42c"},
 	} {
-		if got := Digest(c.params); got != c.want {
-			t.Errorf("Digest(%q) is %s, want %s", c.params, got, c.want)
+		if got := OpDigest(c.params, false); got != c.want {
+			t.Errorf("OpDigest(%q) is %s, want %s", c.params, got, c.want)
 		}
 	}
 }
