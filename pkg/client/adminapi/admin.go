@@ -28,9 +28,8 @@ const (
 	Restart      Action = "restart"
 	MergeSecrets Action = "merge-secrets"
 	TestAlert    Action = "test-alert"
-	// Describe and SetTimers are no fields of Inspect and EditHACF, so that an older member refuses them.
-	Describe  Action = "describe"
-	SetTimers Action = "set-timers"
+	Describe     Action = "describe"
+	SetTimers    Action = "set-timers"
 	// SurveyPostgres without a Survey only shows that a member is not too old for a database.
 	SurveyPostgres Action = "survey-postgres"
 )

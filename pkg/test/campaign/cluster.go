@@ -10,8 +10,7 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/client"
@@ -283,7 +282,7 @@ func (k *cluster) edit(ctx context.Context, name string, op cib.Op) error {
 	defer c.Close()
 	ctx, cancel := context.WithTimeout(ctx, k.patience)
 	defer cancel()
-	_, err = c.Do(ctx, &client.Request{Verb: client.VerbEdit, Edit: cib.EncodeOp(op), RequestID: uuid.NewString()})
+	_, err = c.Do(ctx, &client.Request{Verb: client.VerbEdit, Edit: cib.EncodeOp(op), RequestID: uuid.New().String()})
 	return err
 }
 

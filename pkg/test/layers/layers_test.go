@@ -31,7 +31,7 @@ var layers = []struct{ name, packages string }{
 // from this module.
 var cores = map[string]string{
 	"ccm/agree":           "",
-	"lrm/lrmcore":         "agents cib lrm/cgroup lrm/counters pkg/fencing pkg/sys/lazyre",
+	"lrm/lrmcore":         "agents cib lrm/cgroup lrm/counters pkg/fencing",
 	"pengine":             "cib cib/register",
 	"pkg/postgres":        "",
 	"pkg/node/attrd":      "",
