@@ -55,11 +55,11 @@ func (d *Dir) Create(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	l, err := d.prepare(nil)
+	l, done, err := d.prepare(nil)
 	if err != nil {
 		return err
 	}
-	defer d.discard(l)
+	defer done()
 	// Every node has this locale, and its order does not change with the C library.
 	args := append(l.targetFlags(), "--data-checksums", "--encoding=UTF8", "--locale=C.UTF-8", "--auth-local=peer", "--auth-host=scram-sha-256")
 	if _, err := run(d.Command(ctx, "initdb", args...), nil); err != nil {
@@ -98,18 +98,6 @@ func (l layout) targetFlags() []string {
 	return flags
 }
 
-// discard frees the room of an attempt that has failed. What stays is removed before the next.
-func (d *Dir) discard(l layout) {
-	_ = d.AsOwner(func() error {
-		for _, place := range l.places() {
-			if !exists(side(l.data, journal)) {
-				_ = os.RemoveAll(side(place, unfinished))
-			}
-		}
-		return nil
-	})
-}
-
 // Copy replaces the data with a copy of the source's. The old data stays in place until the copy is complete, and is then set aside.
 func (d *Dir) Copy(ctx context.Context, src Source, progress func(Progress)) (Outcome, error) {
 	p, err := src.connect(ctx)
@@ -124,11 +112,11 @@ func (d *Dir) Copy(ctx context.Context, src Source, progress func(Progress)) (Ou
 	if err != nil {
 		return Outcome{}, err
 	}
-	l, err := d.prepare(locations(spaces))
+	l, done, err := d.prepare(locations(spaces))
 	if err != nil {
 		return Outcome{}, err
 	}
-	defer d.discard(l)
+	defer done()
 	args := append(l.targetFlags(), "--wal-method=stream", "--slot="+SlotName(src.Self), "--checkpoint=fast", "--no-manifest", "--no-password")
 	// The margins are for what is written during the copy.
 	need := map[string]uint64{cmp.Or(l.wal, l.data): 4 * uint64(p.segment)}
@@ -156,7 +144,7 @@ func (d *Dir) Copy(ctx context.Context, src Source, progress func(Progress)) (Ou
 	if err != nil {
 		return Outcome{}, err
 	}
-	if _, err := run(d.tool(ctx, src, "pg_basebackup", "--dbname", args...), func(done, total int64) { progress(Progress{true, done, total}) }); err != nil {
+	if _, err := run(d.tool(ctx, src, "pg_basebackup", "--dbname", args...), func(n, total int64) { progress(Progress{true, n, total}) }); err != nil {
 		return Outcome{}, err
 	}
 	before := d.KeptAside()

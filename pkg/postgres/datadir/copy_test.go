@@ -92,8 +92,18 @@ func TestStandbyThatWasAway(t *testing.T) {
 		t.Error("the password is shown")
 	}
 
+	// What a crash has left of a copy is removed, but not a copy that is under way.
+	b.write("data/"+inside+"/"+unfinished+"/PG_VERSION", "")
+	if _, err := b.Inspect(t.Context()); err != nil || !maps.Equal(tree(t, b.Path), before) {
+		t.Errorf("an unfinished copy stays: %v", err)
+	}
 	var last Progress
-	o, err := b.Copy(t.Context(), b.from(a), func(p Progress) { last = p })
+	o, err := b.Copy(t.Context(), b.from(a), func(p Progress) {
+		last = p
+		if _, err := b.Inspect(t.Context()); err != nil {
+			t.Error(err)
+		}
+	})
 	if err != nil || len(o.Kept) != 1 || !last.Copying || last.Done < 1<<20 || last.Done != last.Total {
 		t.Fatal(o, last, err)
 	}

@@ -32,7 +32,7 @@ type Contents struct {
 // Inspect makes the data fit to start, as after an interrupted replacement, and tells what is there. It must precede each start.
 // A directory that holds anything but a database of this version is an error.
 func (d *Dir) Inspect(ctx context.Context) (Contents, error) {
-	if err := d.AsOwner(d.resume); err != nil {
+	if err := d.AsOwner(d.tidy); err != nil {
 		return Contents{}, err
 	}
 	l, err := ownerGets(d, d.layout)

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/quorate/quorate/pkg/sys/atomicfile"
 )
 
@@ -83,10 +85,50 @@ func (d *Dir) commit(l layout, steps []step) error {
 	return d.resume()
 }
 
+// lock excludes other changes of the data, by any process, until the function is called.
+func (d *Dir) lock(flags int) (unlock func(), err error) {
+	f, err := os.OpenFile(d.Path, os.O_RDONLY|unix.O_DIRECTORY, 0)
+	if err != nil {
+		return nil, err
+	}
+	unlock = func() {
+		_ = unix.Flock(int(f.Fd()), unix.LOCK_UN) // a child that is just being started shares the descriptor
+		f.Close()
+	}
+	if err := unix.Flock(int(f.Fd()), unix.LOCK_EX|flags); err != nil {
+		f.Close()
+		return nil, fmt.Errorf("locking %s: %w", d.Path, err)
+	}
+	return unlock, nil
+}
+
+// tidy finishes the stored steps and removes an unfinished copy, unless those are still under way.
+func (d *Dir) tidy() error {
+	unlock, err := d.lock(unix.LOCK_NB)
+	if err != nil {
+		return nil // or there is no directory
+	}
+	defer unlock()
+	if err := d.resume(); err != nil {
+		return err
+	}
+	if l, err := d.layout(); err == nil {
+		l.discard()
+	}
+	return nil
+}
+
+// discard frees the room of an attempt that has failed. What stays is removed before the next.
+func (l layout) discard() {
+	for _, place := range l.places() {
+		if !exists(side(l.data, journal)) {
+			_ = os.RemoveAll(side(place, unfinished))
+		}
+	}
+}
+
 // resume takes the stored steps, if there are any.
 func (d *Dir) resume() error {
-	d.moving.Lock()
-	defer d.moving.Unlock()
 	data, err := resolve(d.Path)
 	file := side(data, journal)
 	if err != nil || !exists(file) {

@@ -164,40 +164,53 @@ func side(place string, name ...string) string {
 	return filepath.Join(append([]string{dir}, name...)...)
 }
 
-// prepare makes the places ready for a change, with room for the source's tablespaces that this node lacks.
-func (d *Dir) prepare(tablespaces map[string]string) (layout, error) {
+// prepare reserves the data for a change, until done is called. The tablespaces are the source's.
+func (d *Dir) prepare(tablespaces map[string]string) (l layout, done func(), err error) {
 	if err := errors.Join(d.refuseRunning(), d.provide(d.Path)); err != nil {
-		return layout{}, err
+		return l, nil, err
 	}
 	if data, err := resolve(d.Path); err == nil && data == d.Path && !isMountPoint(data) {
 		_ = d.provide(data + besideSuffix) // the side directory may also be inside
 	}
-	return ownerGets(d, func() (layout, error) {
-		if err := d.resume(); err != nil {
-			return layout{}, err
-		}
-		l, err := d.layout()
-		if err := errors.Join(err, l.refuseOtherFiles()); err != nil {
-			return l, err
-		}
-		for oid, location := range tablespaces {
-			if l.tablespaces[oid] == "" {
-				if l.tablespaces[oid], err = d.claimLocation(l, location); err != nil {
-					return l, err
-				}
-			}
-		}
-		for _, place := range l.places() {
-			if !isMountPoint(place) {
-				_ = os.Mkdir(place+besideSuffix, 0o700) // it exists, or the side directory is inside
-			}
-			if err := errors.Join(os.MkdirAll(side(place), 0o700), os.RemoveAll(side(place, unfinished)),
-				syncPaths(filepath.Dir(side(place)), place)); err != nil {
+	unlock, err := ownerGets(d, func() (func(), error) { return d.lock(0) })
+	if err != nil {
+		return l, nil, err
+	}
+	if l, err = ownerGets(d, func() (layout, error) { return d.makePlaces(tablespaces) }); err != nil {
+		unlock()
+		return l, nil, err
+	}
+	return l, func() {
+		_ = d.AsOwner(func() error { l.discard(); return nil })
+		unlock()
+	}, nil
+}
+
+// makePlaces adds the tablespaces that this node lacks, and gives each place its side directory.
+func (d *Dir) makePlaces(tablespaces map[string]string) (layout, error) {
+	if err := d.resume(); err != nil {
+		return layout{}, err
+	}
+	l, err := d.layout()
+	if err := errors.Join(err, l.refuseOtherFiles()); err != nil {
+		return l, err
+	}
+	for oid, location := range tablespaces {
+		if l.tablespaces[oid] == "" {
+			if l.tablespaces[oid], err = d.claimLocation(l, location); err != nil {
 				return l, err
 			}
 		}
-		return l, nil
-	})
+	}
+	for _, place := range l.places() {
+		if !isMountPoint(place) {
+			_ = os.Mkdir(place+besideSuffix, 0o700) // it exists, or the side directory is inside
+		}
+		if err := errors.Join(os.MkdirAll(side(place), 0o700), os.RemoveAll(side(place, unfinished)), syncPaths(filepath.Dir(side(place)), place)); err != nil {
+			return l, err
+		}
+	}
+	return l, nil
 }
 
 // claimLocation refuses a tablespace's location if some other server has data there.

@@ -13,7 +13,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -80,8 +79,6 @@ type Dir struct {
 
 	user   *user.User
 	groups []uint32
-	// moving is held while a stored list of renames is carried out.
-	moving sync.Mutex
 }
 
 // Open looks up the server's user. It does not touch the directory.

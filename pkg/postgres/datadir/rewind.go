@@ -51,10 +51,11 @@ func (d *Dir) rewind(ctx context.Context, src Source, progress func(Progress)) (
 	if err != nil {
 		return false, err
 	}
-	l, err := d.prepare(locations(spaces))
+	l, done, err := d.prepare(locations(spaces))
 	if err != nil {
 		return false, err
 	}
+	defer done()
 	if err := cmp.Or(p.holdWAL(ctx, src.Self), p.checkpoint(ctx)); err != nil {
 		return false, err
 	}
@@ -77,7 +78,7 @@ func (d *Dir) rewind(ctx context.Context, src Source, progress func(Progress)) (
 	}
 	untouched := d.fingerprint(l, name)
 	_, err = run(d.tool(ctx, src, "pg_rewind", "--source-server", "--target-pgdata="+side(l.data, name), "--no-ensure-shutdown"),
-		func(done, total int64) { progress(Progress{false, done, total}) })
+		func(n, total int64) { progress(Progress{false, n, total}) })
 	if d.fingerprint(l, name) == untouched {
 		if err := cmp.Or(move(d.occupy), d.AsOwner(func() error { return os.RemoveAll(saved) })); err != nil {
 			return false, err
@@ -183,7 +184,6 @@ func (d *Dir) saveWAL(ctx context.Context, l layout, p *primary, fork postgres.L
 	if err := d.checkRoom("a rewind", need); err != nil {
 		return "", needsCopy{err}
 	}
-	defer d.discard(l)
 	saved = side(l.data, l.freshName(keptWAL))
 	return saved, d.AsOwner(func() error {
 		err := os.Mkdir(side(l.data, unfinished), 0o700)

@@ -228,8 +228,9 @@ func (s *server) found() *server {
 
 const allRows = "select string_agg(v, ' ' order by v) from t"
 
+// from gives two addresses, as a node with two links has. The first refuses.
 func (s *server) from(p *server) Source {
-	return Source{Node: p.name, Host: "127.0.0.1", Port: p.port, Password: password, Self: s.name}
+	return Source{Node: p.name, Host: "127.0.0.2,127.0.0.1", Port: p.port, Password: password, Self: s.name}
 }
 
 func ignore(Progress) {}
