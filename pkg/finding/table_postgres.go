@@ -24,9 +24,13 @@ var (
 	BadDefinition = postgres.declare(Kind{code: "database-definition", level: Degraded, meaning: "a part of a definition that was edited by hand is not applied",
 		args: "database why", subject: "database", text: "the definition of $database is not applied in full: $why", remedy: "correct it with quorate postgres set $database"})
 
-	SlotNotCarried = postgres.declare(Kind{code: "replication-slot", level: Warning, meaning: "a replication slot of yours is not carried over to a new primary, or is unused and holds or has lost WAL",
+	SlotNotCarried = postgres.declare(Kind{code: "replication-slot", level: Warning, meaning: "a replication slot of yours is not carried over to a new primary, or is unused and holds WAL; degraded if it has lost WAL",
 		args: "database node slots", subject: "database", object: "node", text: "a change of the primary of $database does not carry over these replication slots: $slots (seen on $node)",
 		remedy: "create them again after each one; from PostgreSQL 17 on, create logical slots with failover = true"})
+	SlotHoldsWAL = SlotNotCarried.variant(Kind{args: "database node slots", text: "unused replication slots of $database on $node hold WAL, up to max_slot_wal_keep_size: $slots",
+		remedy: "start their clients, or drop them with pg_drop_replication_slot"})
+	SlotLostWAL = SlotNotCarried.variant(Kind{level: Degraded, args: "database node slots", text: "replication slots of $database on $node have lost the WAL that their clients need: $slots",
+		remedy: "drop them with pg_drop_replication_slot, and set their clients up again"})
 	PendingRestart = postgres.declare(Kind{code: "pending-restart", level: Warning, meaning: "a changed setting needs a restart",
 		args: "database node settings", subject: "database", object: "node", text: "$database on $node needs a restart to apply $settings", remedy: "quorate postgres restart $database"})
 	KeptAside = postgres.declare(Kind{code: "kept-aside", level: Warning, meaning: "a copy or a rewind has kept earlier data or diverged WAL",

@@ -122,6 +122,12 @@ func (a *assessment) server(d *Database, node string) {
 	if len(s.LostSlots) > 0 {
 		a.Findings.Add(finding.SlotNotCarried, d.Name, node, few(s.LostSlots))
 	}
+	if len(s.HoldingSlots) > 0 {
+		a.Findings.Add(finding.SlotHoldsWAL, d.Name, node, few(s.HoldingSlots))
+	}
+	if len(s.InvalidSlots) > 0 {
+		a.Findings.Add(finding.SlotLostWAL, d.Name, node, few(s.InvalidSlots))
+	}
 	if len(s.PendingRestart) > 0 {
 		a.Findings.Add(finding.PendingRestart, d.Name, node, few(s.PendingRestart))
 	}

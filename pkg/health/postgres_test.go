@@ -100,6 +100,10 @@ func TestDatabaseFindings(t *testing.T) {
 			s.alone(postgres.Empty)
 			s.record, s.statuses["a"].Report = postgres.Record{Primary: "a"}, postgres.Report{State: postgres.Creating}
 		}, "warning:database-busy warning:resource-pending", "db on a is being created"},
+		{"unused slots", func(s *servers) {
+			s.statuses["a"].HoldingSlots, s.statuses["a"].InvalidSlots = []string{"x"}, []string{"y"}
+		},
+			"degraded:replication-slot warning:replication-slot", "hold WAL"},
 		{"notes", func(s *servers) {
 			b := s.statuses["b"]
 			b.PendingRestart, b.KeptAside, b.LostSlots = []string{"shared_buffers"}, []string{"/old"}, []string{"cdc"}

@@ -42,6 +42,9 @@ type Status struct {
 	Error string `json:"error,omitempty"`
 	// LostSlots are the users' replication slots that a promotion would not carry over.
 	LostSlots []string `json:"lost_slots,omitempty"`
+	// HoldingSlots and InvalidSlots are the users' unused slots on the primary that hold much WAL, and that have lost it.
+	HoldingSlots []string `json:"holding_slots,omitempty"`
+	InvalidSlots []string `json:"invalid_slots,omitempty"`
 	// KeptAside are the directories with this server's earlier data or diverged WAL.
 	KeptAside []string `json:"kept_aside,omitempty"`
 

@@ -28,6 +28,7 @@ func (s *supervisor) status(report postgres.Report) definition.Status {
 	}
 	o := s.seen
 	status.Version, status.Started, status.Limits, status.LostSlots = s.survey.Version, o.Started.UTC(), s.survey.Limits, s.lostSlots
+	status.HoldingSlots, status.InvalidSlots = s.holdingSlots, s.invalidSlots
 	status.Applied, status.PendingRestart = s.applied, s.survey.PendingRestart
 	if report.State == postgres.Standby {
 		status.Replayed, status.ReplayDelay, status.Streaming = o.Replayed, o.ReplayDelay.Round(time.Second), o.Streaming

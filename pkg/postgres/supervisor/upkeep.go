@@ -19,10 +19,10 @@ type upkeep struct {
 	configured, surveyed, mirrored time.Time
 	survey                         server.Survey
 	// applied is the digest of the definition that the last survey has found loaded.
-	applied              string
-	slots                datadir.Slots
-	mirroredFor          []string
-	lostSlots, keptAside []string
+	applied                                          string
+	slots                                            datadir.Slots
+	mirroredFor                                      []string
+	lostSlots, holdingSlots, invalidSlots, keptAside []string
 	// prepared means that this primary has its replication role, and its first checkpoint has been asked for.
 	prepared bool
 
@@ -136,16 +136,20 @@ func (s *supervisor) mirror(ctx context.Context) {
 		if err != nil {
 			return nil, err
 		}
-		var lost []string
+		var lost, holding, invalid []string
 		if !primary {
 			lost, err = s.slots.OnStandby(work, db, source, servers)
 		} else if lost, err = s.slots.OnPrimary(work, db, s.self, servers); !prepared {
 			err = errors.Join(err, datadir.EnsureRole(work, db, s.password))
 		}
+		if primary && err == nil {
+			holding, invalid, err = datadir.UnusedSlots(work, db)
+		}
 		if err != nil {
 			return nil, err
 		}
 		return func() {
+			s.holdingSlots, s.invalidSlots = holding, invalid
 			if s.lostSlots = lost; primary && !s.prepared {
 				s.prepared = true
 				go instance.CheckpointTimeline(ctx)
