@@ -6,10 +6,8 @@ const showServers = "quorate postgres status $database"
 
 // What is wrong with a database of ocf:quorate:postgres.
 var (
-	NoPrimary = postgres.declare(Kind{code: "no-primary", level: Down, meaning: "no server accepts writes",
-		args: "database why", subject: "database", text: "$database has no writable primary: $why", remedy: showServers})
-	AwaitsLastCommits = NoPrimary.variant(Kind{args: "database why nodes",
-		remedy: "bring back the server on $nodes; if it is lost for good, and its commits with it: quorate postgres switchover $database NODE --accept-data-loss"})
+	NoPrimary = postgres.declare(Kind{code: "no-primary", level: Down, meaning: "no server accepts writes, as when the only one with the last commits is missing",
+		args: "database why fix", subject: "database", text: "$database has no writable primary: $why", remedy: "$fix"})
 	CommitsWait = postgres.declare(Kind{code: "commits-wait", level: Down, meaning: "commits wait for a standby, and none is connected",
 		args: "database node", subject: "database", text: "commits to $database on $node wait for a standby, and none is connected",
 		remedy: "bring back a standby; with durability strict, this goes on without one: quorate postgres set $database --durability sync"})

@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health/loss"
 	"github.com/quorate/quorate/pkg/lvs"
+	"github.com/quorate/quorate/pkg/postgres/overview"
 )
 
 // Unsure takes the place of Healthy where roles hide a part of the cluster.
@@ -46,7 +47,7 @@ type Report struct {
 	FenceTests     []client.FenceTest `json:"fence_tests,omitempty"`
 	Directors      []lvs.Report       `json:"directors,omitempty"`
 	// Databases are for the metrics; "quorate postgres status" prints them.
-	Databases []Database `json:"-"`
+	Databases []*overview.Database `json:"-"`
 	// Losses is what the loss of each online node would do, if that was worked out.
 	Losses []Loss `json:"losses,omitempty"`
 	// Unproved says in one line which failovers rest on checks that are missing.

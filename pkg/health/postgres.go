@@ -1,6 +1,7 @@
 package health
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -8,17 +9,8 @@ import (
 	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/postgres"
 	"github.com/quorate/quorate/pkg/postgres/definition"
+	"github.com/quorate/quorate/pkg/postgres/overview"
 )
-
-// Database is a database of ocf:quorate:postgres as its record and its servers describe it.
-type Database struct {
-	Name string
-	definition.State
-	// servers are the nodes that should have one.
-	servers []string
-	// unreadable is an error in the record, and misdefined one in the definition.
-	unreadable, misdefined error
-}
 
 // readDatabases leaves out what this node cannot know or this account may not see.
 func (a *assessment) readDatabases() {
@@ -26,28 +18,39 @@ func (a *assessment) readDatabases() {
 		return
 	}
 	for _, name := range definition.Names(a.Root) {
-		d := Database{Name: name}
-		spec, err := definition.Read(a.Root, name)
-		d.servers, d.misdefined = definition.Servers(a.Root, spec), err
-		d.State, d.unreadable = definition.ReadState(a.Root, name)
-		a.Databases = append(a.Databases, d)
+		if d, err := overview.Of(a.Root, a.res, name); err != nil {
+			a.Findings.Add(finding.NoPrimary, name, err.Error(), "")
+		} else {
+			a.Databases = append(a.Databases, d)
+		}
 	}
 }
 
-func (a *assessment) database(id string) *Database {
-	if i := slices.IndexFunc(a.Databases, func(d Database) bool { return d.Name == id }); i >= 0 {
-		return &a.Databases[i]
+// database returns nil for any other resource.
+func (a *assessment) database(id string) *overview.Database {
+	if i := slices.IndexFunc(a.Databases, func(d *overview.Database) bool { return d.Name == id }); i >= 0 {
+		return a.Databases[i]
 	}
 	return nil
 }
 
-// Serves reports whether the record's primary accepts writes.
-func (d *Database) Serves() bool { return d.Statuses[d.Record.Primary].State == postgres.Primary }
+// isNewDatabase reports whether the first server is on its way to its first promotion.
+func (a *assessment) isNewDatabase(id string) bool {
+	d := a.database(id)
+	if d == nil {
+		return false
+	}
+	first, reported := d.State.Statuses[d.State.Record.Primary]
+	return d.State.Record.System == "" && reported && first.Error == ""
+}
 
-// isNew reports whether the first server is on its way to its first promotion.
-func (d *Database) isNew() bool {
-	first, reported := d.Statuses[d.Record.Primary]
-	return d.Record.Exists() && d.Record.System == "" && reported && first.Error == ""
+// unpromoted says why a clone has no promoted instance. If a database has a server that could be promoted, the scheduler has the reason.
+func (a *assessment) unpromoted(id, clone string) finding.Finding {
+	if d := a.database(id); d != nil && len(d.Eligible()) == 0 {
+		why, remedy := d.WhyNoPrimary()
+		return finding.NoPrimary.New(id, why, cmp.Or(remedy, "quorate postgres status "+id))
+	}
+	return finding.NotPromoted.New(id, clone, a.whyUnpromoted(id, clone))
 }
 
 // busy says what a server does that ends by itself, or returns "".
@@ -59,31 +62,6 @@ func busy(s definition.Status) string {
 		postgres.Creating: "being created", postgres.Copying: "being copied", postgres.Rewinding: "being rewound"}[s.State]
 }
 
-// unpromoted explains why no server can be promoted. If one can, or d is nil, the scheduler has the reason.
-func (d *Database) unpromoted() (_ finding.Finding, explained bool) {
-	if d == nil {
-		return finding.Finding{}, false
-	}
-	r, reports := d.Record, d.Reports()
-	switch {
-	case d.unreadable != nil:
-		return finding.NoPrimary.New(d.Name, d.unreadable.Error()), true
-	case !r.Exists():
-		_, obstacles := reports.Founder(d.servers)
-		why := "it has no record yet, so it waits for all servers, and lacks "
-		if len(obstacles) > 0 && reports[obstacles[0]].Complete {
-			why = "it has no record yet, and there are different databases on "
-		}
-		return finding.NoPrimary.New(d.Name, why+strings.Join(obstacles, ", ")), len(obstacles) > 0
-	case slices.ContainsFunc(d.servers, func(node string) bool { return reports.Eligible(r, node) }):
-		return finding.Finding{}, false
-	case len(r.Standbys) == 0:
-		return finding.AwaitsLastCommits.New(d.Name, "it waits for "+r.Primary+", which alone has the last commits", r.Primary), true
-	}
-	standbys := strings.Join(r.Standbys, " and ")
-	return finding.AwaitsLastCommits.New(d.Name, "it waits for "+r.Primary+", or for "+standbys+", to have the last commits", r.Primary+", or on "+standbys), true
-}
-
 // databases adds the findings about their servers.
 func (a *assessment) databases() {
 	resources := a.resourcesByID()
@@ -92,21 +70,21 @@ func (a *assessment) databases() {
 		if r == nil || r.State == Disabled {
 			continue
 		}
-		if d.misdefined != nil {
-			a.Findings.Add(finding.BadDefinition, d.Name, strings.ReplaceAll(d.misdefined.Error(), "\n", "; "))
+		if _, mistakes := definition.Read(a.Root, d.Name); mistakes != nil {
+			a.Findings.Add(finding.BadDefinition, d.Name, strings.ReplaceAll(mistakes.Error(), "\n", "; "))
 		}
-		for _, node := range slices.Sorted(maps.Keys(d.Statuses)) {
-			a.server(&d, node)
+		for _, node := range slices.Sorted(maps.Keys(d.State.Statuses)) {
+			a.server(d, node)
 		}
 		// Until a promotion has ended, and from the start of a demotion, the resource has the finding.
 		if len(r.Promoted) > 0 && r.Action != demoting {
-			a.primary(&d, r.Promoted[0])
+			a.primary(d, r.Promoted[0])
 		}
 	}
 }
 
-func (a *assessment) server(d *Database, node string) {
-	s := d.Statuses[node]
+func (a *assessment) server(d *overview.Database, node string) {
+	s := d.State.Statuses[node]
 	switch {
 	case s.Problem == postgres.ForeignData:
 		a.Findings.Add(finding.ServerDataUnfit, d.Name, node, "has the data of another database")
@@ -116,7 +94,7 @@ func (a *assessment) server(d *Database, node string) {
 		a.Findings.Add(finding.ServerFault, d.Name, node, "reports: "+s.Error)
 	case busy(s) != "":
 		a.Findings.Add(finding.ServerBusy, d.Name, node, busy(s))
-	case d.Serves() && node != d.Record.Primary && !s.Streaming:
+	case d.Primary != "" && node != d.Primary && !s.Streaming:
 		a.Findings.Add(finding.ServerFault, d.Name, node, "does not replicate")
 	}
 	if len(s.LostSlots) > 0 {
@@ -137,27 +115,27 @@ func (a *assessment) server(d *Database, node string) {
 }
 
 // primary judges the server that the cluster has promoted.
-func (a *assessment) primary(d *Database, node string) {
-	s, reported := d.Statuses[node]
+func (a *assessment) primary(d *overview.Database, node string) {
+	s, reported := d.State.Statuses[node]
 	switch {
 	case !reported:
 		a.Findings.Add(finding.ServerFault, d.Name, node, "has not reported its state")
 		return
 	case s.State != postgres.Primary:
 		if busy(s) == "" { // or it restarts
-			a.Findings.Add(finding.NoPrimary, d.Name, "the server on "+node+" does not run as one")
+			a.Findings.Add(finding.NoPrimary, d.Name, "the server on "+node+" does not run as one", "quorate postgres status "+d.Name)
 		}
 		return
 	}
 	// A standby that restarts or rejoins is back by itself.
 	returns := false
-	for other, standby := range d.Statuses {
+	for other, standby := range d.State.Statuses {
 		returns = returns || other != node && (busy(standby) != "" || standby.Streaming)
 	}
 	if len(s.WaitsFor) > 0 && !slices.ContainsFunc(s.WaitsFor, func(standby string) bool { _, streams := s.Lags[standby]; return streams }) {
 		a.Findings.Add(finding.CommitsWait, d.Name, node)
 	}
-	if len(d.Record.Standbys) == 0 && len(d.servers) > 1 {
+	if len(d.State.Record.Standbys) == 0 && len(d.Servers) > 1 {
 		a.Findings.Add(finding.NoSyncStandby.Mild(returns), d.Name, node)
 	}
 }

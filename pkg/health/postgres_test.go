@@ -93,9 +93,9 @@ func TestDatabaseFindings(t *testing.T) {
 		{"commits wait", func(s *servers) { s.alone(postgres.Copying); s.statuses["a"].WaitsFor = []string{postgres.Nobody} },
 			"down:commits-wait warning:database-busy warning:no-sync-standby", "--durability sync"},
 		{"the last commits are missing", func(s *servers) { s.alone(postgres.Standby); delete(s.statuses, "a") },
-			"down:no-primary down:resource-down", "it waits for a, which alone has the last commits"},
+			"down:no-primary down:resource-down", "only a is known to have every commit"},
 		{"no record", func(s *servers) { s.alone(postgres.Standby); delete(s.statuses, "a"); s.record = postgres.Record{} },
-			"down:no-primary down:resource-down", "waits for all servers, and lacks a"},
+			"down:no-primary down:resource-down", "that is not so on a"},
 		{"a new database", func(s *servers) {
 			s.alone(postgres.Empty)
 			s.record, s.statuses["a"].Report = postgres.Record{Primary: "a"}, postgres.Report{State: postgres.Creating}

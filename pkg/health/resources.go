@@ -257,7 +257,7 @@ func (a *assessment) resources() {
 	for _, instances := range all {
 		r := Describe(instances)
 		r.OutOfReach = a.outOfReach(r)
-		if d := a.database(r.ID); d != nil && d.isNew() && r.State == Running && r.Action == "" && len(r.Promoted) == 0 {
+		if a.isNewDatabase(r.ID) && r.State == Running && r.Action == "" && len(r.Promoted) == 0 {
 			r.State, r.Action = Pending, starting
 		}
 		a.Resources = append(a.Resources, r)
@@ -409,11 +409,7 @@ func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []
 		case first.Type() == "drbd":
 			a.Findings.Add(finding.DRBDNotPromoted, r.ID, top.ID(), a.whyUnpromoted(r.ID, top.ID()))
 		default:
-			if f, explained := a.database(r.ID).unpromoted(); explained {
-				a.Findings.Put(f)
-			} else {
-				a.Findings.Add(finding.NotPromoted, r.ID, top.ID(), a.whyUnpromoted(r.ID, top.ID()))
-			}
+			a.Findings.Put(a.unpromoted(r.ID, top.ID()))
 		}
 	}
 	for _, x := range instances {

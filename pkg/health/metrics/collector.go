@@ -217,16 +217,16 @@ func (c collector) databases(out output) {
 	lag := out.family("postgres_lag_bytes", "How much of the primary's WAL a connected standby has yet to replay.", labels...)
 	delay := out.family("postgres_replay_delay_seconds", "How long the WAL that a standby replays has waited.", labels...)
 	for _, d := range c.Report.Databases {
-		for node, s := range d.Statuses {
+		for node, s := range d.State.Statuses {
 			role(one(s.State == postgres.Primary), d.Name, node, "primary")
 			role(one(s.State == postgres.Standby), d.Name, node, "standby")
 			timeline(float64(s.Position.Timeline), d.Name, node)
-			inSync(one(d.Record.InSync(node)), d.Name, node)
+			inSync(one(d.State.Record.InSync(node)), d.Name, node)
 			if s.State == postgres.Standby {
 				delay(s.ReplayDelay.Seconds(), d.Name, node)
 			}
 		}
-		for node, behind := range d.Statuses[d.Record.Primary].Lags {
+		for node, behind := range d.State.Statuses[d.Primary].Lags {
 			lag(float64(behind.Replay), d.Name, node)
 		}
 	}

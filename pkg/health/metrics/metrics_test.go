@@ -19,6 +19,7 @@ import (
 	"github.com/quorate/quorate/pkg/lvs"
 	"github.com/quorate/quorate/pkg/postgres"
 	"github.com/quorate/quorate/pkg/postgres/definition"
+	"github.com/quorate/quorate/pkg/postgres/overview"
 )
 
 func scrape() string {
@@ -32,9 +33,9 @@ func scrape() string {
 			Resources:  []health.Resource{{ID: "vip", State: health.Running, Nodes: []string{"a"}, FailCounts: map[string]int{"a": 2}}},
 			Losses:     []health.Loss{{Loss: loss.Loss{Node: "a", Effects: []loss.Effect{{Resource: "vip", Outcome: loss.Nowhere}}}}, {Loss: loss.Loss{Node: "c"}}},
 			FenceTests: []client.FenceTest{{Device: "pdu", Target: "b", From: "a", Error: "no answer"}},
-			Databases: []health.Database{{Name: "db", Record: postgres.Record{Primary: "a"}, Statuses: map[string]definition.Status{
+			Databases: []*overview.Database{{Name: "db", Primary: "a", State: definition.State{Record: postgres.Record{Primary: "a"}, Statuses: map[string]definition.Status{
 				"a": {State: postgres.Primary, Lags: map[string]definition.Lag{"b": {Replay: 7}}},
-				"b": {State: postgres.Standby, Position: postgres.Position{Timeline: 2}}}}},
+				"b": {State: postgres.Standby, Position: postgres.Position{Timeline: 2}}}}}},
 			Directors: []lvs.Report{{Node: "a", Services: []lvs.ServiceReport{{Name: `w"w`, Protocol: "tcp",
 				Servers: []lvs.ServerReport{{Address: "192.0.2.1:80", State: lvs.Up}}}}}}}}
 	w := httptest.NewRecorder()
