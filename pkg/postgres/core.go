@@ -112,7 +112,10 @@ func (c *Core) requested(in Input, all Reports) Action {
 		return Action{}
 	case request == RequestRestart:
 		take.Then = &Action{Verb: Stop}
-	case request == RequestRebuild && r.Primary != c.self && !in.Promoted && all.serves(r):
+	case request == RequestRebuild && r.Primary != c.self && !in.Promoted:
+		if !all.serves(r) {
+			return Action{}
+		}
 		take.Then = &Action{Verb: Copy, Upstream: r.upstream()}
 	}
 	return take

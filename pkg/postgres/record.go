@@ -88,8 +88,17 @@ func (r Record) WithRequest(node string, request Request) Record {
 }
 
 // Forced returns the record in which a server is the primary although it may lack commits.
-// Only an administrator who accepts that loss may store it.
+// Only an administrator who accepts that loss may store it. Its next timeline may repeat the number of one
+// that it never saw, which pg_rewind cannot tell apart, so the servers that may be on such a one are rebuilt.
 func (r Record) Forced(node string, its Report) Record {
+	ahead := []string{r.Primary}
+	if r.Timeline > its.Position.Timeline {
+		ahead = append(ahead, r.Standbys...)
+	}
+	for _, n := range ahead {
+		r = r.WithRequest(n, RequestRebuild)
+	}
+	r = r.WithRequest(node, "")
 	r.Primary, r.System, r.Timeline = node, its.System, its.Position.Timeline
 	r.Standbys, r.Candidate, r.Wanted, r.Stamp = nil, "", "", ""
 	return r

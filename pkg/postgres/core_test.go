@@ -1,0 +1,98 @@
+package postgres
+
+import (
+	"slices"
+	"testing"
+	"time"
+)
+
+// The simulator in pkg/test/sim/pgsim tests the rules that keep commits. These are the decisions that it does not meet.
+
+// standbyOfA is the input of b, which streams from a.
+func standbyOfA() Input {
+	at, a := Position{2, 100}, Upstream{"a", 2}
+	return Input{
+		Now: time.Unix(1, 0), Durability: Sync, Servers: []string{"a", "b"},
+		Record:  Record{System: "s", Primary: "a", Timeline: 2, Standbys: []string{"b"}},
+		Reports: map[string]Report{"a": {State: Primary, System: "s", Position: at, Complete: true}},
+		Local: Local{State: Standby, System: "s", Position: at, Complete: true,
+			Upstream: a, Receiving: true, Streaming: true, Comparison: Comparison{a, CanFollow}},
+	}
+}
+
+func TestDecisions(t *testing.T) {
+	for _, c := range []struct {
+		name    string
+		change  func(*Input)
+		verb    Verb
+		problem Problem
+		score   int
+	}{
+		{"at rest", func(*Input) {}, Wait, "", scoreStandby},
+		{"the primary is lost", func(in *Input) { in.Reports = nil }, Wait, "", scoreStandby},
+		{"the primary went on alone and is lost", func(in *Input) { in.Reports, in.Record.Standbys = nil, nil }, Wait, "", Ineligible},
+		{"the primary and the other standby are lost", func(in *Input) { in.Reports, in.Record.Standbys = nil, []string{"b", "c"} }, Wait, "", Ineligible},
+		{"promoted by hand", func(in *Input) { in.Local = Local{State: Primary, System: "s", Position: Position{3, 101}} }, Stop, "", Ineligible},
+		{"promoted by hand in maintenance", func(in *Input) { in.Unmanaged, in.Local.State = true, Primary }, Wait, "", Ineligible},
+		{"stopped in maintenance", func(in *Input) { in.Unmanaged, in.Local.State = true, Stopped }, Wait, "", Ineligible},
+		{"data that may be newer is kept", func(in *Input) { in.Local.Upstream, in.Local.Comparison.Fit = Upstream{}, Unexplained }, Wait, NotSuperseded, Ineligible},
+		{"another database is kept", func(in *Input) { in.Local = Local{State: Stopped, System: "other"} }, Wait, ForeignData, Ineligible},
+		{"away too long", func(in *Input) { in.Record.Standbys, in.Local.Comparison.Fit = nil, TooOld }, Copy, "", Ineligible},
+		{"a primary without its data creates none", func(in *Input) { in.Record.Primary, in.Reports, in.Local = "b", nil, Local{State: Empty} }, Wait, "", Ineligible},
+	} {
+		in := standbyOfA()
+		c.change(&in)
+		if d := New("b", "1").Step(in); d.Action.Verb != c.verb || d.Report.Problem != c.problem || d.Score != c.score {
+			t.Errorf("%s: %q with the problem %q and score %d, want %q, %q and %d", c.name, d.Action.Verb, d.Report.Problem, d.Score, c.verb, c.problem, c.score)
+		}
+	}
+}
+
+func TestPrimaryThatWasGivenUpIsRebuilt(t *testing.T) {
+	in := standbyOfA()
+	in.Record = Record{System: "s", Primary: "b", Timeline: 2}.Forced("a", Report{System: "s", Position: Position{1, 50}})
+	in.Local.Upstream = Upstream{}
+	serving := in.Reports
+	in.Reports = nil
+	if a := New("b", "1").Step(in).Action; a.Verb != Wait {
+		t.Errorf("without a primary: %+v", a)
+	}
+	in.Record.Timeline, in.Reports = 2, serving
+	if a := New("b", "1").Step(in).Action; a.Verb != Store || len(a.Record.Requests) > 0 || a.Then == nil || a.Then.Verb != Copy {
+		t.Errorf("beside a primary that uses its timeline's number again: %+v", a)
+	}
+}
+
+func TestReadAddressLeavesALaggingStandby(t *testing.T) {
+	core, in := New("b", "1"), standbyOfA()
+	var ranks []int
+	for _, streaming := range []bool{true, false, false, true} {
+		in.Now, in.Local.Streaming = in.Now.Add(10*time.Second), streaming
+		ranks = append(ranks, core.Step(in).ReadRank)
+	}
+	in.Now, in.Local.ReplayDelay = in.Now.Add(time.Minute), time.Minute
+	if ranks = append(ranks, core.Step(in).ReadRank); !slices.Equal(ranks, []int{3, 3, 1, 3, 1}) {
+		t.Errorf("the ranks are %v; the primary has 2", ranks)
+	}
+}
+
+func TestFounder(t *testing.T) {
+	data := func(system string, lsn LSN) Report {
+		return Report{State: Standby, Complete: true, System: system, Position: Position{1, lsn}}
+	}
+	for _, c := range []struct {
+		all       Reports
+		founder   string
+		obstacles []string
+	}{
+		{Reports{"a": {State: Empty}, "b": {State: Empty}}, "a", nil},
+		{Reports{"a": {State: Empty}, "b": data("s", 5)}, "b", nil},
+		{Reports{"a": data("s", 5), "b": data("s", 6)}, "b", nil},
+		{Reports{"a": data("s", 5)}, "", []string{"b"}},
+		{Reports{"a": data("s", 5), "b": data("other", 6)}, "", []string{"a", "b"}},
+	} {
+		if founder, obstacles := c.all.Founder([]string{"a", "b"}); founder != c.founder || !slices.Equal(obstacles, c.obstacles) {
+			t.Errorf("%+v: %q, held up by %v", c.all, founder, obstacles)
+		}
+	}
+}
