@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -120,6 +121,7 @@ func (d database) launch(ctx context.Context) error {
 	case d.str(definition.PasswordParam) == "":
 		return badSpec("the parameter %s is missing; define the database with \"quorate postgres add\"", definition.PasswordParam)
 	}
+	d.endOrphans()
 	output, err := os.Create(d.dir.Output())
 	if err != nil {
 		return err
@@ -141,6 +143,14 @@ func (d database) launch(ctx context.Context) error {
 		return cmp.Or(d.installed(), fmt.Errorf("the supervisor does not start: %.300s", strings.TrimSpace(string(said))))
 	}
 	return nil
+}
+
+// endOrphans ends a copy or a rewind whose supervisor was killed.
+func (d database) endOrphans() {
+	text, _ := os.ReadFile(d.dir.PIDFile()) // one that ends in order removes it
+	if pid, err := strconv.Atoi(strings.TrimSpace(string(text))); err == nil && d.server.Dir != nil {
+		d.server.KillSession(pid)
+	}
 }
 
 // endSupervisor also ends the programs that it runs, but not the server.
@@ -176,11 +186,10 @@ func (d database) order(ctx context.Context, role control.Role, enough func(cont
 		asking, cancel := context.WithCancel(ctx)
 		silence := time.AfterFunc(answerTime, cancel)
 		a, err = d.dir.Ask(asking, role, func(a control.Answer) bool { silence.Reset(answerTime); return enough(a) })
-		if silence.Stop(); err == nil || ctx.Err() != nil {
-			cancel()
+		silence.Stop()
+		if cancel(); err == nil || ctx.Err() != nil {
 			return a, err
 		}
-		cancel()
 		d.info("the supervisor does not answer, and is replaced")
 		if err := d.endSupervisor(ctx, 0); err != nil {
 			return a, err
@@ -226,7 +235,9 @@ func (d database) monitor(ctx context.Context) error {
 	}
 	if role == control.Stopped { // somebody else has started the server
 		if role = control.Unpromoted; d.server.Dir != nil && d.server.Writable() {
+			// Without a score it would be demoted before it has a supervisor. Any server that is in sync has a higher one.
 			role = control.Promoted
+			d.promotionScore("1")
 		}
 	}
 	var a control.Answer
@@ -277,6 +288,7 @@ func (d database) stop(ctx context.Context) error {
 	defer cancel()
 	_, unanswered := d.dir.Ask(asking, control.Stopped, anyAnswer)
 	err := d.endSupervisor(ctx, time.Second)
+	d.endOrphans()
 	if role, _ := d.dir.Role(); unanswered != nil && role != control.Stopped {
 		d.withdraw(ctx)
 	}

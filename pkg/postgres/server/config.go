@@ -111,6 +111,9 @@ func (s *Server) settings() (all, binding map[string]string) {
 		binding[upstreamSetting] = strings.TrimSpace(fmt.Sprintln(o.upstream.Timeline, cmp.Or(o.hosts, "-"), o.upstream.Node))
 	}
 	maps.Copy(all, binding)
+	for _, name := range s.Unknown() {
+		delete(all, name)
+	}
 	// The archive is an upstream too: from it a diverged server would get a history with which it cannot start.
 	if s.own.known && s.own.upstream.Timeline == 0 {
 		all["restore_command"] = ""
@@ -150,7 +153,7 @@ func (s *Server) Configure(ctx context.Context) error {
 
 // change applies other settings of this server. They count as set only if they have reached the file.
 func (s *Server) change(ctx context.Context, next own) error {
-	s.own = next
+	s.own, s.watch.overdue = next, time.Now().Add(loadTime)
 	err := s.Configure(ctx)
 	if err != nil {
 		s.own, _ = s.readOwn()

@@ -38,8 +38,6 @@ type Sender struct {
 	PID               int
 	Name              string
 	Flushed, Replayed postgres.LSN
-	// ReplayLag is in seconds.
-	ReplayLag float64
 	// Priority is not zero while it may acknowledge commits.
 	Priority int
 }
@@ -50,6 +48,8 @@ type watch struct {
 	session    *session
 	loaded     bool
 	promoting  bool
+	// overdue is when a change of replication should have been loaded; zero if none is waiting.
+	overdue time.Time
 	// startup is the process that replays WAL, and complete the last one that has reached the end of the local WAL.
 	startup, complete int
 	arrivals          []arrival
@@ -68,9 +68,9 @@ type arrival struct {
 // statements are prepared by SQL, because a replication connection has only the simple protocol.
 const statements = `
 prepare general as select pg_is_in_recovery(), pg_postmaster_start_time(), coalesce(current_setting('` + stampSetting + `', true), ''),
-	current_setting('synchronous_standby_names'), current_setting('primary_conninfo'), current_setting('primary_slot_name');
+	current_setting('synchronous_standby_names'), current_setting('primary_conninfo'), current_setting('primary_slot_name'), current_setting('hba_file');
 prepare senders as select coalesce(json_agg(json_build_object('PID', pid, 'Name', application_name, 'Priority', sync_priority,
-	'Flushed', flush_lsn - '0/0', 'Replayed', replay_lsn - '0/0', 'ReplayLag', extract(epoch from replay_lag)) order by backend_start), '[]')
+	'Flushed', flush_lsn - '0/0', 'Replayed', replay_lsn - '0/0') order by backend_start), '[]')
 	from pg_stat_replication;
 prepare flushed as select pg_current_wal_flush_lsn() - '0/0', ('x' || left(pg_walfile_name(pg_current_wal_flush_lsn()), 8))::bit(32)::bigint;
 prepare recovery as select
@@ -118,7 +118,7 @@ func (s *Server) query(ctx context.Context, c *session) (o Observation, err erro
 	var standby bool
 	var stamp string
 	running := own{known: true}
-	if err := c.scan("execute general", &standby, &o.Started, &stamp, &running.sync, &running.conninfo, &running.slot); err != nil {
+	if err := c.scan("execute general", &standby, &o.Started, &stamp, &running.sync, &running.conninfo, &running.slot, &s.files.hba); err != nil {
 		return o, err
 	}
 	if standby && (s.watch.promoting || !c.standby) {
@@ -138,9 +138,17 @@ func (s *Server) query(ctx context.Context, c *session) (o Observation, err erro
 	}
 	s.watch.loaded = stamp == s.files.stamp && stamp != "" && running.sync == s.own.sync
 	if running.sync != s.own.sync && stamp == s.files.stamp { // ALTER SYSTEM has overridden it
-		s.watch.binding, s.watch.barrier = false, 0
+		s.watch.binding, s.watch.barrier, s.watch.overdue = false, 0, time.Now().Add(loadTime)
 		s.watch.changes++
 		_ = s.Configure(ctx) // the supervisor repeats it while the settings are not loaded
+	}
+	if s.watch.loaded {
+		s.watch.overdue = time.Time{}
+	} else if !s.watch.overdue.IsZero() && time.Now().After(s.watch.overdue) {
+		s.watch.overdue = time.Now().Add(5 * loadTime)
+		if err := s.unblock(ctx, c); err != nil {
+			return o, err
+		}
 	}
 	o.System, o.WaitsFor, o.Loaded = c.system, syncNames(s.own.sync), s.watch.loaded
 	if standby {

@@ -42,9 +42,11 @@ func identify(pid int) procfs.Stat {
 
 // isPostgres reports whether a process is PostgreSQL's, and of the server's account.
 func (i Instance) isPostgres(pid int) bool {
-	if name := procfs.Name(pid); pid <= 0 || name != "postgres" && name != "postmaster" {
-		return false
-	}
+	name := procfs.Name(pid)
+	return pid > 0 && (name == "postgres" || name == "postmaster") && i.owns(pid)
+}
+
+func (i Instance) owns(pid int) bool {
 	uids := strings.Fields(procfs.Status(pid, "Uid"))
 	return len(uids) > 0 && uids[0] == fmt.Sprint(i.UID)
 }
@@ -88,6 +90,15 @@ func (i Instance) Processes() (postmaster procfs.Stat, all []procfs.Stat) {
 		}
 	}
 	return postmaster, all
+}
+
+// KillSession ends the programs of the server's account that are left of a session whose leader has ended.
+func (i Instance) KillSession(leader int) {
+	for _, p := range procfs.Stats() {
+		if leader > 1 && p.Session == leader && procfs.Ended(leader) && i.owns(p.PID) {
+			_ = unix.Kill(p.PID, unix.SIGKILL) // it may have ended
+		}
+	}
 }
 
 // poll is the time between two looks at a process that is about to end.

@@ -71,6 +71,8 @@ type Server struct {
 	own    own
 	files  files
 	watch  watch
+	// unknown are names that the server has refused.
+	unknown []string
 }
 
 // New returns the server of an instance, which may be running.

@@ -114,15 +114,15 @@ func (n *node) startStandby(limits map[string]int) Observation {
 func (n *node) becomePrimary() *node {
 	n.t.Helper()
 	must(n.t, n.Create(n.t.Context()))
-	n.startStandby(nil)
-	must(n.t, n.Promote())
+	must(n.t, n.AsOwner(func() error { return os.Remove(n.file("standby.signal")) }))
+	must(n.t, n.Start(n.t.Context(), Launch{Primary: true, Ended: func() {}}))
 	n.reaches("a primary", func(o Observation) bool { return o.State == postgres.Primary })
 	ctx, cancel := context.WithCancel(n.t.Context())
 	defer cancel()
 	db, err := n.Connect(ctx)
 	must(n.t, err)
 	must(n.t, datadir.EnsureRole(ctx, db, password))
-	n.sql("create table ledger (id serial)")
+	n.sql("create table public.ledger (id serial)")
 	return n
 }
 
@@ -169,7 +169,7 @@ func (n *node) commit() <-chan error {
 	db, err := n.Connect(n.t.Context())
 	must(n.t, err)
 	go func() {
-		_, err := db.Exec("set synchronous_commit = on; insert into ledger default values")
+		_, err := db.Exec("set synchronous_commit = on; insert into public.ledger default values")
 		done <- err
 	}()
 	return done
@@ -262,17 +262,17 @@ func TestElection(t *testing.T) {
 	ahead.follow(p)
 	ahead.sql("select pg_wal_replay_pause()")
 	ahead.reaches("paused", func(o Observation) bool { return o.Paused })
-	p.sql("create table last ()")
+	p.sql("create table public.last ()")
 	end := p.reaches("a primary", func(o Observation) bool { return o.State == postgres.Primary }).Position
 	ahead.reaches("ahead of its replay", func(o Observation) bool {
 		return o.Position.Compare(end) >= 0 && o.Replayed < end.LSN && o.ReplayDelay > 0
 	})
 
-	// With this mistake it loads no configuration, and keeps its primary_conninfo.
-	ahead.add("postgresql.conf", "a mistake here")
-	must(t, ahead.Follow(ctx, postgres.Upstream{}, datadir.Source{}))
+	// This is a Follow whose reload never arrives.
+	ahead.own.upstream = postgres.Upstream{}
+	must(t, ahead.writePassFile())
 	detached := ahead.reaches("detached", func(o Observation) bool { return !o.Receiving && o.State == postgres.Standby }).Position
-	p.sql("create table late ()")
+	p.sql("create table public.late ()")
 	ahead.sql("select pg_wal_replay_resume()")
 	ahead.reaches("refused by the primary", func(Observation) bool {
 		ahead.Nudge()
@@ -281,16 +281,21 @@ func TestElection(t *testing.T) {
 	if now := ahead.reaches("a standby", func(o Observation) bool { return o.State == postgres.Standby }).Position; now != detached {
 		t.Fatalf("it has gone on from %v to %v", detached, now)
 	}
-	if err := ahead.CheckRestart(ctx); err == nil || !strings.Contains(err.Error(), "postgresql.conf") {
-		t.Errorf("a restart with the mistake: %v", err)
-	}
 
+	behind.add("postgresql.conf", "a mistake here\nwork_mme = 1")
+	behind.shared.Settings["no_such_setting"] = "1"
+	if err := behind.CheckRestart(ctx); err == nil || !strings.Contains(err.Error(), "postgresql.conf") {
+		t.Errorf("a restart with a mistake: %v", err)
+	}
 	behind.follow(ahead)
+	if text, _ := behind.read(behind.configFile()); !strings.Contains(text, disabledPrefix+"work_mme = 1") || len(behind.Unknown()) != 1 {
+		t.Errorf("the mistakes were not set aside; the unknown settings are %q", behind.Unknown())
+	}
 	behind.reaches("as far as the other", func(o Observation) bool { return o.Position == detached })
 	must(t, behind.Follow(ctx, postgres.Upstream{}, datadir.Source{}))
 	must(t, behind.Promote())
 	behind.reaches("a primary", func(o Observation) bool { return o.State == postgres.Primary && o.Position.Timeline == end.Timeline+1 })
-	behind.sql("table last", "create table late ()")
+	behind.sql("table public.last", "create table public.late ()")
 }
 
 func TestHostileConditions(t *testing.T) {
@@ -338,7 +343,7 @@ func TestHostileConditions(t *testing.T) {
 	must(t, p.Start(ctx, Launch{Primary: true, Ended: func() {}}))
 	p.reaches("a primary again", isPrimary)
 
-	p.sql("insert into ledger default values", "select pg_switch_wal()")
+	p.sql("insert into public.ledger default values", "select pg_switch_wal()")
 	quiet := false
 	must(t, p.Stop(ctx, Shutdown{Patience: time.Hour, Quiet: func() { quiet = true }}))
 	if !quiet || !p.shutDownCleanly(ctx) || identify(other.Process.Pid).PID == 0 {

@@ -46,6 +46,7 @@ func (s *supervisor) act(ctx context.Context, a postgres.Action) bool {
 		s.stop(ctx)
 		return true
 	case postgres.Create:
+		s.created = true
 		s.begin(ctx, t, &job{state: postgres.Creating}, s.server.Create)
 		return true
 	case postgres.Copy, postgres.Rewind:

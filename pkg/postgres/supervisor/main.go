@@ -90,6 +90,9 @@ func (s *supervisor) serve(listener net.Listener) {
 			if json.NewDecoder(conn).Decode(&request) != nil {
 				return
 			}
+			// Only a later turn of the loop answers, which shows that it is alive.
+			var answer control.Answer
+			_, changed := s.answer.get()
 			s.order.set(request.Role)
 			gone := make(chan struct{})
 			go func() {
@@ -97,14 +100,12 @@ func (s *supervisor) serve(listener net.Listener) {
 				close(gone)
 			}()
 			for {
-				// Only a later turn of the loop answers, which shows that it is alive.
-				_, changed := s.answer.get()
 				select {
 				case <-gone:
 					return
 				case <-changed:
 				}
-				if answer, _ := s.answer.get(); json.NewEncoder(conn).Encode(answer) != nil {
+				if answer, changed = s.answer.get(); json.NewEncoder(conn).Encode(answer) != nil {
 					return
 				}
 			}

@@ -66,10 +66,6 @@ func (s *supervisor) report(d postgres.Decision) {
 	if text := status.Encode(); text != p.status && (s.record.Candidate != "" || time.Since(s.reported) > interval) {
 		p.status, s.reported = text, time.Now()
 	}
-	// A server that loads no settings could not stop waiting for a standby, so any other is the better primary.
-	if s.survey.Mistake != "" && !s.promoted() {
-		d.Score = min(d.Score, 2)
-	}
 	if s.failure != "" {
 		d.Score, d.ReadRank = postgres.Ineligible, 0
 	}

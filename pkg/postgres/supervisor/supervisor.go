@@ -180,6 +180,7 @@ func (s *supervisor) turn(ctx context.Context) (acted bool) {
 	case s.view == nil:
 		return false
 	}
+	s.outlive(d.Action.Verb)
 	s.maintain(ctx)
 	if acted = s.act(ctx, d.Action); acted {
 		s.stir()

@@ -71,6 +71,8 @@ func (s *supervisor) trouble() string {
 		text = all[0].text
 	case s.survey.Mistake != "":
 		text = "the configuration has a mistake, so the server could not start again: " + s.survey.Mistake
+	case len(s.server.Unknown()) > 0:
+		text = "PostgreSQL does not know these settings, so they are left out: " + strings.Join(s.server.Unknown(), ", ")
 	case s.view != nil:
 		text = s.view.mistake
 	}
@@ -99,6 +101,19 @@ func (s *supervisor) post(ctx context.Context, event func()) {
 	select {
 	case s.events <- event:
 	case <-ctx.Done():
+	}
+}
+
+// outlive forgets the failures of actions that are no longer needed.
+func (s *supervisor) outlive(wanted postgres.Verb) {
+	over := []postgres.Verb{postgres.Store, postgres.Stop, postgres.Compare, postgres.Follow, postgres.WaitFor, postgres.Promote}
+	if s.local.Streaming || s.local.State == postgres.Primary { // the server is started between two tries of these
+		over = append(over, postgres.Create, postgres.Copy, postgres.Rewind)
+	}
+	for _, verb := range over {
+		if verb != wanted && s.running[task(verb)] == nil {
+			delete(s.troubles, task(verb))
+		}
 	}
 }
 

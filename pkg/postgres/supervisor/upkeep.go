@@ -33,12 +33,13 @@ type upkeep struct {
 	compared, flowing, nudged time.Time
 	// outgrown means that the primary has higher limits, so the next start must raise them.
 	outgrown bool
+	// created lasts from initdb until the first survey of the primary.
+	created bool
 }
 
 // forgetRun drops what was true of a server that is ending or changing its role.
 func (s *supervisor) forgetRun() {
-	s.abandon(observing, surveying, mirroring, binding, restarting, replicating, configuring,
-		task(postgres.Compare), task(postgres.Follow), task(postgres.WaitFor), task(postgres.Promote))
+	s.abandon(observing, surveying, mirroring, binding, restarting, replicating, configuring, task(postgres.Compare))
 	s.surveyed, s.mirrored, s.prepared, s.comparison, s.flowing = time.Time{}, time.Time{}, false, postgres.Comparison{}, time.Now()
 	s.applied, s.survey.Mistake, s.survey.PendingRestart = "", "", nil
 }
@@ -114,8 +115,10 @@ func (s *supervisor) check(ctx context.Context) {
 				delete(s.troubles, restarting)
 			}
 			s.survey, s.applied, s.keptAside, s.deaf = v, digest, keptAside, false
-			if outgrown && !s.view.unmanaged && s.due(restarting) {
-				s.outgrown = true
+			// A new database has started as a standby, and so with initdb's limits if those are higher.
+			initial := s.created && s.seen.State == postgres.Primary
+			if s.created = s.created && !initial; (outgrown || initial && len(v.PendingRestart) > 0) && !s.view.unmanaged && s.due(restarting) {
+				s.outgrown = outgrown
 				s.restart(ctx)
 			}
 		}, nil
