@@ -83,12 +83,7 @@ type database struct {
 	missing error
 }
 
-// Results of a monitor that are shown in the status and not recovered, and that of a primary that has failed.
-const (
-	ocfDegradedUnpromoted = 190
-	ocfDegradedPromoted   = 191
-	ocfFailedPromoted     = 9
-)
+const ocfFailedPromoted = 9
 
 func (d database) installed() error {
 	if d.missing != nil {
@@ -252,15 +247,12 @@ func (d database) monitor(ctx context.Context) error {
 			return err
 		}
 	}
-	switch promoted := role == control.Promoted; {
+	// A trouble that needs no recovery is in the server's status only. A result would stay after it has passed.
+	switch {
 	case a.Failure != "":
 		return &specError{rc: ocfFailedPromoted, msg: a.Failure}
-	case a.Trouble != "" && promoted && !d.isProbe():
-		return &specError{rc: ocfDegradedPromoted, msg: a.Trouble}
-	case promoted:
+	case role == control.Promoted:
 		return errPromoted
-	case a.Trouble != "" && !d.isProbe():
-		return &specError{rc: ocfDegradedUnpromoted, msg: a.Trouble}
 	}
 	return nil
 }

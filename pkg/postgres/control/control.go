@@ -74,9 +74,8 @@ type Answer struct {
 	Writable bool `json:"writable"`
 	// Busy means that the supervisor is doing work that its end would undo.
 	Busy bool `json:"busy"`
-	// Failure is why the server has to give up the promoted role. Trouble needs no recovery by the cluster.
+	// Failure is why the server has to give up the promoted role.
 	Failure string `json:"failure,omitempty"`
-	Trouble string `json:"trouble,omitempty"`
 }
 
 // Ask sends a role, and returns the first answer for it that is enough.

@@ -92,7 +92,7 @@ func (s *supervisor) store(ctx context.Context, a postgres.Action) bool {
 		return false
 	}
 	s.server.Log("stored %s", definition.EncodeRecord(a.Record))
-	s.record, s.revision = a.Record, revision
+	s.record, s.revision, s.founded = a.Record, revision, s.founded || !s.record.Exists()
 	if a.Then != nil && a.Then.Verb == postgres.Stop {
 		s.restart(ctx)
 	} else if a.Then != nil {

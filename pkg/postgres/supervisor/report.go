@@ -13,10 +13,15 @@ type reporting struct {
 	// gist is the status without what changes all the time.
 	gist     string
 	reported time.Time
+	// founded lasts from the first record of a database until its role for replication exists.
+	founded bool
 }
 
 func (s *supervisor) status(report postgres.Report) definition.Status {
 	status := definition.Status{Report: report, Addresses: s.view.addresses, Error: s.trouble(), KeptAside: s.keptAside}
+	if s.founded = s.founded && !s.prepared; s.founded && report.State == postgres.Primary {
+		status.State = postgres.Starting // the others could not log in yet
+	}
 	if s.job != nil {
 		p, _ := s.job.progress.get()
 		if status.Progress = (definition.Progress{Done: p.Done, Total: p.Total}); p.Copying {

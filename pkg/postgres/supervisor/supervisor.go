@@ -172,7 +172,7 @@ func (s *supervisor) turn(ctx context.Context) (acted bool) {
 		s.report(d)
 	}
 	s.answer.set(control.Answer{Role: s.role, Primary: s.local.State == postgres.Primary && s.promoted(), Writable: s.writable(),
-		Busy: s.job != nil, Failure: s.failure, Trouble: s.trouble()})
+		Busy: s.job != nil, Failure: s.failure})
 	switch {
 	case s.job == nil && s.writable() && !s.promoted() && (s.view == nil || !s.view.unmanaged):
 		// A demotion needs neither a daemon nor a server that answers.

@@ -261,8 +261,20 @@ func TestPostgresThreeServers(t *testing.T) {
 		d.ok(reader, "sed", "-i", "/no_such_setting/d", d.spec.Data+"/postgresql.conf")
 		d.healed(directors...)
 	})
+	d.part("the server outlives its supervisor and the daemon", func(t *testing.T, d replicated) {
+		started := d.psql(r.Primary, "select pg_postmaster_start_time()")
+		d.ok(r.Primary, "sh", "-c", "kill -KILL $(cat /run/heartbeat/*/postgres-db/pid)")
+		d.ok(r.Primary, "quorate", "restart")
+		d.reaches(r.Primary, "a write of a new supervisor", func(s definition.State) bool { return s.Record.Exists() && s.Record.Stamp[:10] != r.Stamp[:10] })
+		d.intact(r.Primary)
+		if now := d.healed(directors...); now.Primary != r.Primary || d.psql(r.Primary, "select pg_postmaster_start_time()") != started {
+			t.Fatalf("the server was restarted; the record is %+v", now)
+		}
+	})
 	d.part("a primary that crashes twice is replaced", func(t *testing.T, d replicated) {
+		started := d.reaches(r.Primary, "any state", func(definition.State) bool { return true }).Statuses[r.Primary].Started
 		d.signalPostmaster(r.Primary, "KILL")
+		d.reaches(r.Primary, "a new start", func(s definition.State) bool { return s.Statuses[r.Primary].Started.After(started) })
 		d.intact(r.Primary)
 		if now := d.healed(directors...); now.Timeline != r.Timeline {
 			t.Fatalf("after one crash the record is %+v", now)
