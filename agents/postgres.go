@@ -25,13 +25,13 @@ import (
 // newPostgres makes the agent of a replicated PostgreSQL database. It passes the cluster's orders
 // to a supervisor, which does the work. Only a stop is the agent's own.
 func newPostgres() *standard {
-	with := func(f func(database, context.Context) error) action {
+	with := func(f func(pgDatabase, context.Context) error) action {
 		return func(ctx context.Context, c *request) error {
 			spec, err := definition.FromParams(c.Instance, c.Params)
 			if err != nil {
 				return badSpec("%v", err)
 			}
-			d := database{request: c, dir: control.At(c.runDir(), c.Instance)}
+			d := pgDatabase{request: c, dir: control.At(c.runDir(), c.Instance)}
 			if d.server, err = server.Locate(spec); err != nil {
 				d.missing = notInstalled("%v", err)
 			}
@@ -67,15 +67,15 @@ func newPostgres() *standard {
 			return nil
 		},
 		actions: map[string]action{
-			"start": with(database.start), "stop": with(database.stop), "monitor": with(database.monitor),
-			"promote": with(database.promote), "demote": with(database.demote),
-			"validate-all": with(func(d database, _ context.Context) error { return d.installed() }),
+			"start": with(pgDatabase.start), "stop": with(pgDatabase.stop), "monitor": with(pgDatabase.monitor),
+			"promote": with(pgDatabase.promote), "demote": with(pgDatabase.demote),
+			"validate-all": with(func(d pgDatabase, _ context.Context) error { return d.installed() }),
 		},
 	}
 }
 
-// database is this node's part of one.
-type database struct {
+// pgDatabase is this node's part of a database.
+type pgDatabase struct {
 	*request
 	dir    control.Dir
 	server server.Instance
@@ -85,7 +85,7 @@ type database struct {
 
 const ocfFailedPromoted = 9
 
-func (d database) installed() error {
+func (d pgDatabase) installed() error {
 	if d.missing != nil {
 		return d.missing
 	}
@@ -95,7 +95,7 @@ func (d database) installed() error {
 	return nil
 }
 
-func (d database) serverRuns() bool {
+func (d pgDatabase) serverRuns() bool {
 	if d.server.Dir == nil {
 		return false
 	}
@@ -103,13 +103,13 @@ func (d database) serverRuns() bool {
 	return postmaster.PID != 0
 }
 
-func (d database) supervisor() (pid int) {
+func (d pgDatabase) supervisor() (pid int) {
 	pid, _ = pidfile.Holder(d.dir.PIDFile())
 	return pid
 }
 
 // launch starts a supervisor unless one runs.
-func (d database) launch(ctx context.Context) error {
+func (d pgDatabase) launch(ctx context.Context) error {
 	switch {
 	case d.supervisor() != 0:
 		return nil
@@ -141,7 +141,7 @@ func (d database) launch(ctx context.Context) error {
 }
 
 // endOrphans ends a copy or a rewind whose supervisor was killed.
-func (d database) endOrphans() {
+func (d pgDatabase) endOrphans() {
 	text, _ := os.ReadFile(d.dir.PIDFile()) // one that ends in order removes it
 	if pid, err := strconv.Atoi(strings.TrimSpace(string(text))); err == nil && d.server.Dir != nil {
 		d.server.KillSession(pid)
@@ -149,7 +149,7 @@ func (d database) endOrphans() {
 }
 
 // endSupervisor also ends the programs that it runs, but not the server.
-func (d database) endSupervisor(ctx context.Context, patience time.Duration) error {
+func (d pgDatabase) endSupervisor(ctx context.Context, patience time.Duration) error {
 	pid := d.supervisor()
 	if pid == 0 {
 		return nil
@@ -168,7 +168,7 @@ func (d database) endSupervisor(ctx context.Context, patience time.Duration) err
 const answerTime = 12 * time.Second
 
 // order gives the supervisor a role and waits for an answer that is enough. One that ends or hangs is replaced once.
-func (d database) order(ctx context.Context, role control.Role, enough func(control.Answer) bool) (a control.Answer, err error) {
+func (d pgDatabase) order(ctx context.Context, role control.Role, enough func(control.Answer) bool) (a control.Answer, err error) {
 	if stored, _ := d.dir.Role(); stored != role {
 		if err := d.dir.SetRole(role); err != nil {
 			return a, err
@@ -195,12 +195,12 @@ func (d database) order(ctx context.Context, role control.Role, enough func(cont
 
 func anyAnswer(control.Answer) bool { return true }
 
-func (d database) start(ctx context.Context) error {
+func (d pgDatabase) start(ctx context.Context) error {
 	_, err := d.order(ctx, control.Unpromoted, func(a control.Answer) bool { return !a.Writable })
 	return err
 }
 
-func (d database) promote(ctx context.Context) error {
+func (d pgDatabase) promote(ctx context.Context) error {
 	a, err := d.order(ctx, control.Promoted, func(a control.Answer) bool { return a.Primary || a.Failure != "" })
 	if err == nil && !a.Primary {
 		return errors.New(a.Failure)
@@ -208,7 +208,7 @@ func (d database) promote(ctx context.Context) error {
 	return err
 }
 
-func (d database) demote(ctx context.Context) error {
+func (d pgDatabase) demote(ctx context.Context) error {
 	if d.supervisor() == 0 && !d.serverRuns() {
 		return nil // after force nothing is started again
 	}
@@ -216,7 +216,7 @@ func (d database) demote(ctx context.Context) error {
 	return err
 }
 
-func (d database) monitor(ctx context.Context) error {
+func (d pgDatabase) monitor(ctx context.Context) error {
 	role, err := d.dir.Role()
 	if err != nil {
 		return err
@@ -264,7 +264,7 @@ func runsThisProgram(pid int) bool {
 }
 
 // withdraw deletes the attributes of a supervisor that could not, if the daemon answers.
-func (d database) withdraw(ctx context.Context) {
+func (d pgDatabase) withdraw(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	for _, name := range []string{definition.StatusAttribute(d.Instance), "master-" + d.Instance, definition.ReadAttribute(d.Instance)} {
@@ -274,7 +274,7 @@ func (d database) withdraw(ctx context.Context) {
 	}
 }
 
-func (d database) stop(ctx context.Context) error {
+func (d pgDatabase) stop(ctx context.Context) error {
 	// The attributes go first, so that the primary does not wait for this server.
 	asking, cancel := context.WithTimeout(ctx, 700*time.Millisecond)
 	defer cancel()
