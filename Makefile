@@ -51,9 +51,9 @@ campaign: build ## measure fail-over, false alarms and costs of a real cluster f
 chaos: build ## inject 300 random faults under PostgreSQL and judge by the data; needs root (CHAOS="-short" for two minutes)
 	$(GO) run ./pkg/test/campaign/main $(CHAOS) -parts chaos
 
-.PHONY: rejoin
-rejoin: ## interrupt and refuse the rebuilds of PostgreSQL servers in real clusters; needs root
-	CGO_ENABLED=0 QUORATE_LONG=1 $(GO) test -trimpath -count=1 -timeout 30m -v -run '^TestRejoin' ./pkg/test/campaign
+.PHONY: patroni
+patroni: build ## measure the time without writes to PostgreSQL beside Patroni; needs root, patroni, etcd-server, a quiet machine and ten minutes
+	$(GO) run ./pkg/test/campaign/main $(CHAOS) -parts patroni
 
 STEADY ?= 30m
 .PHONY: figures
@@ -111,6 +111,10 @@ lab-vm: vm-packages ## run the tests that need a kernel of their own, in emulate
 ifeq ($(VM_TESTS),.)
 	$(MAKE) lab-kernel
 endif
+
+.PHONY: power-cuts
+power-cuts: ## cut the power of emulated PostgreSQL servers ten times, and judge by the data; takes a quarter of an hour
+	$(MAKE) lab-vm VM_TESTS='^TestPostgresPowerCuts$$'
 
 STORAGE_FAULTS ?= 30
 .PHONY: storage

@@ -24,9 +24,41 @@ const (
 
 var setups = []setup{withDevice, withWatchdog, withNeither}
 
-// chaos runs one cluster per set-up, side by side, through random faults.
+// shape says which machines a cluster has.
+type shape string
+
+const (
+	threeServers shape = "three"
+	// pair is two servers and an arbiter.
+	pair shape = "pair"
+)
+
+var shapes = []shape{threeServers, pair}
+
+// layout is one of the clusters of a run.
+type layout struct {
+	setup setup
+	shape shape
+}
+
+func (l layout) String() string { return string(l.setup) + "/" + string(l.shape) }
+
+func (o Options) layouts() (out []layout, err error) {
+	chosenSetups, err1 := selected("set-up", setups, o.Setups, func(s setup) string { return string(s) })
+	chosenShapes, err2 := selected("shape", shapes, o.Shapes, func(s shape) string { return string(s) })
+	for i, s := range chosenSetups {
+		for j, h := range chosenShapes {
+			if !o.OneShape || (o.Seed+uint64(i))%uint64(len(chosenShapes)) == uint64(j) {
+				out = append(out, layout{s, h})
+			}
+		}
+	}
+	return out, errors.Join(err1, err2)
+}
+
+// chaos runs one cluster per layout, side by side, through random faults.
 func (c *campaign) chaos(ctx context.Context, p *Part) error {
-	chosen, err := selected("set-up", setups, c.Setups, func(s setup) string { return string(s) })
+	chosen, err := c.layouts()
 	if err != nil {
 		return err
 	}
@@ -34,17 +66,17 @@ func (c *campaign) chaos(ctx context.Context, p *Part) error {
 	if err != nil {
 		return err
 	}
-	p.Setting = fmt.Sprintf("set-ups %v; 3 nodes each, keepalive %v, deadtime %v", chosen, chaosKeepalive, chaosDeadtime)
+	p.Setting = fmt.Sprintf("clusters %v; keepalive %v, deadtime %v", chosen, chaosKeepalive, chaosDeadtime)
 	var (
 		workers  sync.WaitGroup
 		mu       sync.Mutex
 		verdicts []verdict
 		errs     = make([]error, len(chosen))
 	)
-	for i, s := range chosen {
-		faults := deal(c.Seed, s, kinds, (c.Chaos+i)/len(chosen))
+	for i, l := range chosen {
+		faults := deal(c.Seed, l, kinds, (c.Chaos+i)/len(chosen))
 		workers.Go(func() {
-			errs[i] = c.endure(ctx, s, faults, func(v verdict) {
+			errs[i] = c.endure(ctx, l, faults, func(v verdict) {
 				mu.Lock()
 				defer mu.Unlock()
 				verdicts = append(verdicts, v)
@@ -76,11 +108,13 @@ func selected[T any](what string, all []T, names []string, nameOf func(T) string
 	return out, nil
 }
 
-// deal draws the faults of a set-up from a shuffled deck, so that each kind comes
+// deal draws the faults of a cluster from a shuffled deck, so that each kind comes
 // once before any comes twice. They depend on nothing that happens in the run.
-func deal(seed uint64, s setup, kinds []chaosKind, n int) (out []chaosFault) {
-	rnd := rand.New(rand.NewPCG(seed, uint64(slices.Index(setups, s))))
-	deck := slices.DeleteFunc(slices.Clone(kinds), func(k chaosKind) bool { return k.only != nil && !slices.Contains(k.only, s) })
+func deal(seed uint64, l layout, kinds []chaosKind, n int) (out []chaosFault) {
+	rnd := rand.New(rand.NewPCG(seed, uint64(slices.Index(setups, l.setup)+len(setups)*slices.Index(shapes, l.shape))))
+	deck := slices.DeleteFunc(slices.Clone(kinds), func(k chaosKind) bool {
+		return k.only != nil && !slices.Contains(k.only, l.setup) || k.shape != "" && k.shape != l.shape
+	})
 	for len(out) < n && len(deck) > 0 {
 		for _, i := range rnd.Perm(len(deck))[:min(len(deck), n-len(out))] {
 			f := chaosFault{chaosKind: deck[i], chance: rnd.Float64()}
@@ -95,7 +129,7 @@ func deal(seed uint64, s setup, kinds []chaosKind, n int) (out []chaosFault) {
 
 // endure injects the faults one by one. After a violation it keeps the lab's
 // directory as evidence and goes on with a new cluster.
-func (c *campaign) endure(ctx context.Context, s setup, faults []chaosFault, report func(verdict)) (err error) {
+func (c *campaign) endure(ctx context.Context, l layout, faults []chaosFault, report func(verdict)) (err error) {
 	var k *chaosCluster
 	defer func() {
 		if k != nil {
@@ -104,8 +138,8 @@ func (c *campaign) endure(ctx context.Context, s setup, faults []chaosFault, rep
 	}()
 	for _, f := range faults {
 		if k == nil {
-			if k, err = c.newChaosCluster(ctx, s); err != nil {
-				return fmt.Errorf("set-up %s: %w", s, err)
+			if k, err = c.newChaosCluster(ctx, l); err != nil {
+				return fmt.Errorf("cluster %s: %w", l, err)
 			}
 		}
 		v := k.try(ctx, f)
@@ -132,7 +166,8 @@ func chaosFigures(p *Part, verdicts []verdict) {
 		sum.twoAddresses += v.twoAddresses
 		sum.acknowledged += v.acknowledged
 		sum.lost += v.lost
-		sum.rebuilds += v.rebuilds
+		sum.rewinds += v.rewinds
+		sum.copies += v.copies
 		sum.needlessResets = append(sum.needlessResets, v.needlessResets...)
 		sum.needlessStops = append(sum.needlessStops, v.needlessStops...)
 		for _, r := range v.resets {
@@ -141,7 +176,7 @@ func chaosFigures(p *Part, verdicts []verdict) {
 		if v.err != nil {
 			unrecovered++
 		}
-		r := Round{Kind: string(v.setup) + "/" + v.fault.name, From: v.victim, OutageMS: ms(v.outage),
+		r := Round{Kind: v.layout.String() + "/" + v.fault.name, From: v.victim, OutageMS: ms(v.outage),
 			DoubleMS: ms(v.twoWriters + v.twoPrimaries + v.twoAddresses), Remark: strings.Join(v.violations(), "; ")}
 		if p.Rounds = append(p.Rounds, r); r.Remark != "" {
 			p.note("%s: the logs are in %s", r.Kind, v.logs)
@@ -159,7 +194,8 @@ func chaosFigures(p *Part, verdicts []verdict) {
 	p.zero("needless resets", float64(len(sum.needlessResets)), "")
 	p.zero("needless stops", float64(len(sum.needlessStops)), "")
 	p.zero("faults without recovery", float64(unrecovered), "")
-	p.add("former primaries rebuilt", float64(sum.rebuilds), "")
+	p.add("servers rewound", float64(sum.rewinds), "")
+	p.add("servers copied again", float64(sum.copies), "")
 }
 
 // every calls f at an interval until ctx ends.

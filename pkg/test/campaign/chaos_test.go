@@ -14,7 +14,7 @@ import (
 
 func TestDeal(t *testing.T) {
 	draw := func(seed uint64) (out []string) {
-		for _, f := range deal(seed, withDevice, chaosKinds, len(chaosKinds)) {
+		for _, f := range deal(seed, layout{withDevice, pair}, chaosKinds, len(chaosKinds)) {
 			out = append(out, fmt.Sprintln(f.name, f.target, f.chance))
 		}
 		return out
@@ -27,8 +27,8 @@ func TestDeal(t *testing.T) {
 			t.Errorf("%s is missing from the first deck", k.name)
 		}
 	}
-	if slices.ContainsFunc(deal(1, withNeither, chaosKinds, 100), func(f chaosFault) bool { return f.name == "device-fails" }) {
-		t.Error("a device fails in the set-up that has none")
+	if slices.ContainsFunc(deal(1, layout{withNeither, threeServers}, chaosKinds, 100), func(f chaosFault) bool { return f.name == "device-fails" || f.name == "arbiter-crash" }) {
+		t.Error("a device or an arbiter fails in a cluster that has none")
 	}
 }
 
@@ -47,11 +47,11 @@ func TestChaosKindsAreDocumented(t *testing.T) {
 // The observers must notice what the cluster cannot: a writer and a primary
 // started behind its back, and a deleted row.
 func TestChaosSeesViolations(t *testing.T) {
-	if _, err := findPostgres(); err != nil || testing.Short() {
+	if _, err := (Options{}).bindir(); err != nil || testing.Short() {
 		t.Skip("SKIPPED: -short, or:", err)
 	}
 	c := &campaign{Options: Options{Binary: buildProgram(t)}}
-	k, err := c.newChaosCluster(t.Context(), withNeither)
+	k, err := c.newChaosCluster(t.Context(), layout{withNeither, threeServers})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,7 +62,7 @@ func TestChaosSeesViolations(t *testing.T) {
 	}
 
 	v := try(func(in injection) error {
-		_, err := k.postgres.clients.admin.Exec("delete from ledger where id = $1", k.postgres.clients.acknowledged()[0].id)
+		_, err := k.sql(in.ctx, holders[atPrimary], "delete from ledger where id = (select max(id) - 1 from ledger)")
 		return errors.Join(err, in.killService())
 	})
 	if v.lost != 1 || !slices.Contains(v.needlessStops, atWriter) {
@@ -71,13 +71,19 @@ func TestChaosSeesViolations(t *testing.T) {
 
 	planted := errors.New("no recovery is expected")
 	v = try(func(in injection) error {
-		return errors.Join(planted,
+		// In maintenance the cluster leaves a second primary running.
+		standby := k.others(holders[atPrimary])[0]
+		err := k.command(in.ctx, standby, program, "node", "maintenance", standby)
+		if err == nil {
+			_, err = k.sql(in.ctx, standby, "select pg_promote()")
+		}
+		return errors.Join(planted, err,
 			k.command(in.ctx, k.others(in.node.Name())[0], workload.Agent, writerID, "0", "start"),
 			k.command(in.ctx, k.others(holders[atAddress])[0], "ip", "addr", "add", floating.String(), "dev", "lo"),
-			k.postgres.script(in.ctx, k.others(holders[atPrimary])[0], "pg_ctl promote"),
-			k.await(in.ctx, "two primaries", func() error {
-				if workload.Overlap(k.postgres.clients.primaryRuns()) == 0 {
-					return errors.New("one primary")
+			k.await(in.ctx, "two of each", func() error {
+				writers, err := k.disk.Runs(writerID)
+				if workload.Overlap(k.primaries.runs()) == 0 || workload.Overlap(writers) == 0 || k.address.Double(k.judged, time.Now()) == 0 {
+					return errors.Join(errors.New("one of some"), err)
 				}
 				return nil
 			}))

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/pkg/test/lab"
 	"github.com/quorate/quorate/pkg/test/rack"
 	"github.com/quorate/quorate/pkg/test/workload"
@@ -18,23 +19,26 @@ import (
 
 const (
 	chaosKeepalive = 200 * time.Millisecond
-	chaosDeadtime  = 3 * time.Second
-	chaosPoll      = 200 * time.Millisecond
+	// A shorter deadtime leaves PostgreSQL's stop too little time on a busy computer: with a watchdog, 3 s leave 300 ms.
+	chaosDeadtime = 5 * time.Second
+	chaosPoll     = 200 * time.Millisecond
+	// chaosInterval is the time between two rows, and between two questions for a server's role.
+	chaosInterval = 50 * time.Millisecond
 
 	// The writer's stop takes far longer than the stop bound of these timers.
 	writerID          = "writer"
 	writerStopSeconds = 3
 	writerRelease     = 6 * time.Second
-	postgresRelease   = 8 * time.Second
 )
 
 // chaosCluster is a cluster in a rack, with its three workloads and their observers.
 type chaosCluster struct {
 	*cluster
-	setup    setup
-	rack     *rack.Rack
-	disk     *workload.Disk
-	postgres *postgres
+	layout
+	rack      *rack.Rack
+	disk      *workload.Disk
+	ledger    *workload.Ledger
+	primaries *primaries
 	// address watches the address that depends on no service, primaryAddress PostgreSQL's.
 	address, primaryAddress *lab.Sampler
 	// judged is the moment up to which the observations have been judged.
@@ -48,33 +52,38 @@ func addressXML(id string, addr netip.Addr) string {
 </instance_attributes><operations><op id="%[1]s-monitor" name="monitor" interval="5s" timeout="20s"/></operations></primitive>`, id, addr)
 }
 
-func chaosDocument(s setup, pgBin string) string {
+func chaosDocument(s setup, nodes []string) string {
 	writer := workload.Writer{ID: writerID, StopSeconds: writerStopSeconds, ReleaseTimeout: writerRelease}
-	device, pgRelease := "", postgresRelease
+	device := ""
 	if s == withDevice {
-		device, pgRelease, writer.ReleaseTimeout = rack.DeviceXML([]string{nodeName(0), nodeName(1), nodeName(2)}), 0, 0
+		device, writer.ReleaseTimeout = rack.DeviceXML(nodes), 0
 	}
 	return fmt.Sprintf(`<cib admin_epoch="0" epoch="1" num_updates="0" validate-with="pacemaker-3.7"><configuration>
 <crm_config><cluster_property_set id="cib-bootstrap-options"><nvpair id="opt-stonith" name="stonith-enabled" value="%t"/></cluster_property_set></crm_config>
-<nodes/><resources>%s</resources><constraints>%s</constraints>
+<nodes/><resources>%s</resources><constraints/>
 <rsc_defaults><meta_attributes id="defaults"><nvpair id="stickiness" name="resource-stickiness" value="100"/></meta_attributes></rsc_defaults>
 </configuration><status/></cib>
-`, s == withDevice, device+addressXML(resource, floating)+writer.XML()+postgresXML(pgBin, pgRelease), postgresConstraints)
+`, s == withDevice, device+addressXML(resource, floating)+writer.XML())
 }
 
 // newChaosCluster returns a cluster in which all workloads run.
-func (c *campaign) newChaosCluster(ctx context.Context, s setup) (*chaosCluster, error) {
-	pgBin, err := findPostgres()
+func (c *campaign) newChaosCluster(ctx context.Context, l layout) (*chaosCluster, error) {
+	bindir, err := c.bindir()
 	if err != nil {
 		return nil, err
 	}
-	k := &chaosCluster{setup: s}
+	k := &chaosCluster{layout: l}
 	if k.disk, err = workload.NewDisk(c.TempDir); err != nil {
 		return nil, err
 	}
 	set := setting{nodes: 3, keepalive: haTime(chaosKeepalive), deadtime: haTime(chaosDeadtime), initdead: "20", media: "ucast",
-		cib: chaosDocument(s, pgBin), files: map[string]string{workload.DiskPath: k.disk.Path()}, unstarted: true, patience: 3 * time.Minute}
-	if s == withWatchdog {
+		files: installation(bindir), unstarted: true, patience: 3 * time.Minute}
+	if l.shape == pair {
+		set.nodes, set.arbiter = 2, true
+	}
+	set.files[workload.DiskPath] = k.disk.Path()
+	set.cib = chaosDocument(l.setup, []string{nodeName(0), nodeName(1), nodeName(2)}[:set.nodes])
+	if l.setup == withWatchdog {
 		set.directives = "watchdog " + rack.WatchdogPath + "\n"
 	}
 	if k.cluster, err = c.newCluster(ctx, set); err != nil {
@@ -82,8 +91,8 @@ func (c *campaign) newChaosCluster(ctx context.Context, s setup) (*chaosCluster,
 		return nil, err
 	}
 	k.address, k.primaryAddress = k.Lab.NewSampler(floating, 10*time.Millisecond), k.Lab.NewSampler(primaryIP, 10*time.Millisecond)
-	k.postgres = &postgres{k: k.cluster, bin: pgBin, clients: startPGClients(k.cluster)}
-	if err := k.powerOn(ctx); err != nil {
+	k.ledger, k.primaries = workload.StartLedger(k.outside, chaosInterval, time.Second, primaryIP), watchPrimaries(k.Lab.Nodes()[:k.nodes])
+	if err := k.powerOn(ctx, bindir); err != nil {
 		return nil, fmt.Errorf("%w; the logs are in %s", err, k.dismantle(true))
 	}
 	k.judged = time.Now()
@@ -92,23 +101,22 @@ func (c *campaign) newChaosCluster(ctx context.Context, s setup) (*chaosCluster,
 
 func haTime(d time.Duration) string { return fmt.Sprintf("%dms", d.Milliseconds()) }
 
-func (k *chaosCluster) powerOn(ctx context.Context) (err error) {
-	nodes := k.Lab.Nodes()[:len(k.names)]
+func (k *chaosCluster) powerOn(ctx context.Context, bindir string) (err error) {
+	nodes := k.Lab.Nodes()[:len(k.voters)]
 	for _, n := range nodes {
 		if err := workload.Install(n); err != nil {
 			return err
 		}
 	}
-	if err := k.postgres.install(ctx); err != nil {
-		return err
-	}
 	if k.rack, err = rack.New(nodes, nil); err != nil {
 		return err
 	}
-	if err := k.each(k.names, (*rack.Machine).StartDaemon); err != nil {
-		return err
-	}
-	return k.recovered(ctx)
+	k.rack.Machine(k.voters[len(k.voters)-1]).Arbiter = k.arbiter
+	return steps(
+		func() error { return k.each(k.voters, (*rack.Machine).StartDaemon) },
+		func() error { return k.await(ctx, "the first start", func() error { return k.atRest(ctx) }) },
+		func() error { return k.addDatabase(ctx, bindir, "--set", "shared_buffers=4MB") },
+		func() error { return k.recovered(ctx) })
 }
 
 // each applies f to the machines named. One that has just been reset is no error.
@@ -147,7 +155,7 @@ func (k *chaosCluster) holders(after time.Time) map[target]string {
 	if r, ok := workload.Current(runs, after); ok {
 		out[atWriter] = r.Node
 	}
-	if r, ok := workload.Current(k.postgres.clients.primaryRuns(), after); ok && k.postgres.clients.committedAfter(after) {
+	if r, ok := workload.Current(k.primaries.runs(), after); ok && k.ledger.CommittedAfter(after) {
 		out[atPrimary] = r.Node
 	}
 	if owners := k.address.Owners(); len(owners) == 1 {
@@ -174,15 +182,18 @@ func (k *chaosCluster) working(notOn string, which ...target) func() error {
 	}
 }
 
-// atRest checks that these nodes are the members and have nothing left to do.
-func (k *cluster) atRest(ctx context.Context, names []string) error {
-	for _, name := range names {
+// atRest checks that all voters are members, and that the nodes have nothing left to do.
+func (k *cluster) atRest(ctx context.Context) error {
+	for _, name := range k.names {
 		st, err := k.status(ctx, name)
 		if err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
-		if len(st.View.Members) != len(names) || !st.View.Quorum || !slices.Contains([]string{"S_IDLE", "S_NOT_DC"}, st.State) {
+		if len(st.View.Members) != len(k.names) || !st.View.Quorum || !slices.Contains([]string{"S_IDLE", "S_NOT_DC"}, st.State) {
 			return fmt.Errorf("%s sees %d members, quorum %t, and is in state %s", name, len(st.View.Members), st.View.Quorum, st.State)
+		}
+		if i := slices.IndexFunc(st.Peers, func(p ccm.PeerStatus) bool { return p.Status != "active" }); i >= 0 {
+			return fmt.Errorf("%s sees %s as %s", name, st.Peers[i].Name, st.Peers[i].Status)
 		}
 	}
 	return nil
@@ -202,9 +213,9 @@ func (k *chaosCluster) takenOver(ctx context.Context, victim string) error {
 
 // recovered waits until the cluster could survive the next fault.
 func (k *chaosCluster) recovered(ctx context.Context) error {
-	atRest := func() error { return k.atRest(ctx, k.names) }
+	atRest := func() error { return k.atRest(ctx) }
 	return k.await(ctx, "full recovery", k.working("", workloads...), atRest,
-		func() error { return k.postgres.redundant(ctx) }, atRest)
+		func() error { return k.redundant(ctx, k.ledger) }, atRest)
 }
 
 // dismantle removes the cluster and returns the directory of its logs, if they are kept.
@@ -215,7 +226,8 @@ func (k *chaosCluster) dismantle(keep bool) string {
 	if k.rack != nil {
 		k.rack.Close()
 	}
-	k.postgres.clients.stop()
+	k.ledger.Stop()
+	k.primaries.stop()
 	k.address.Stop()
 	k.primaryAddress.Stop()
 	defer k.disk.Close()
@@ -227,7 +239,7 @@ func (k *chaosCluster) dismantle(keep bool) string {
 func (k *chaosCluster) saveEvidence() {
 	runs, _ := k.disk.Runs(writerID)
 	k.logf("writer: %v", runs)
-	k.logf("primary: %v", k.postgres.clients.primaryRuns())
+	k.logf("primary: %v", k.primaries.runs())
 	for addr, s := range map[netip.Addr]*lab.Sampler{floating: k.address, primaryIP: k.primaryAddress} {
 		for _, h := range s.History() {
 			fmt.Fprintf(&k.journal, "%s %s is on %v\n", h.At.Format(logStamp), addr, h.Owners)
@@ -237,7 +249,7 @@ func (k *chaosCluster) saveEvidence() {
 	_ = os.WriteFile(filepath.Join(k.Lab.Dir(), "chaos.log"), []byte(strings.Join(lines, "")), 0o644)
 	for _, n := range k.Nodes {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
-		res, _ := n.Exec(ctx, "sh", "-c", "ps axf; crm_mon -1rfA; cibadmin -Q")
+		res, _ := n.Exec(ctx, "sh", "-c", "ps axf; crm_mon -1rfA; quorate postgres status; cibadmin -Q")
 		cancel()
 		_ = os.WriteFile(filepath.Join(n.Dir(), "status.txt"), append(res.Stdout, res.Stderr...), 0o644)
 	}

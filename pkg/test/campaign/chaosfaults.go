@@ -18,6 +18,7 @@ type target string
 
 const (
 	atPrimary target = "primary"
+	atStandby target = "standby"
 	atWriter  target = "writer"
 	atAddress target = "address"
 	atDC      target = "DC"
@@ -25,7 +26,7 @@ const (
 
 var (
 	workloads = []target{atPrimary, atWriter, atAddress}
-	targets   = []target{atPrimary, atWriter, atAddress, atDC}
+	targets   = []target{atPrimary, atStandby, atWriter, atAddress, atDC}
 )
 
 // harm is the most that a kind of fault may cost.
@@ -34,6 +35,7 @@ type harm int
 const (
 	harmless     harm = iota
 	stopsWriter       // the writer restarts
+	stopsPrimary      // the primary restarts or moves
 	stopsVictim       // what runs on the victim stops
 	losesVictim       // and a device may fence the victim
 	resetsVictim      // and without a device the victim may reset itself
@@ -47,9 +49,10 @@ type chaosKind struct {
 	name   string
 	harm   harm
 	inject func(injection) error
-	// target is drawn at random if it is empty; only restricts the set-ups.
+	// target is drawn at random if it is empty; only and shape restrict the clusters.
 	target target
 	only   []setup
+	shape  shape
 }
 
 func (k chaosKind) justifies(s setup, cause rack.Cause) bool {
@@ -65,6 +68,8 @@ func (k chaosKind) mayStop(s setup, w target, onVictim bool) bool {
 		return false
 	case stopsWriter:
 		return w == atWriter
+	case stopsPrimary:
+		return w == atPrimary
 	case fencesOnly:
 		return s == withDevice && onVictim
 	case stopsAll, losesAll:
@@ -85,13 +90,21 @@ var chaosKinds = []chaosKind{
 	{name: "crash", harm: losesVictim, inject: injection.crash},
 	{name: "quick-reboot", harm: losesVictim, inject: injection.quickReboot, target: atPrimary},
 	{name: "diverge+crash", harm: losesVictim, inject: injection.divergeAndCrash, target: atPrimary},
+	{name: "standby-crash", harm: losesVictim, inject: injection.crash, target: atStandby},
+	{name: "stale-standby", harm: losesAll, inject: injection.staleStandby, target: atPrimary, shape: pair},
+	{name: "arbiter-crash", harm: harmless, inject: injection.crashArbiter, shape: pair},
+	{name: "switchover", harm: stopsPrimary, inject: injection.switchover, target: atStandby},
+	{name: "restart-database", harm: stopsPrimary, inject: injection.restartDatabase, target: atPrimary},
+	{name: "kill-postmaster", harm: stopsPrimary, inject: injection.killPostmaster, target: atPrimary},
+	{name: "kill-standby", harm: harmless, inject: injection.killPostmaster, target: atStandby},
+	{name: "kill-supervisor", harm: harmless, inject: injection.killSupervisor},
 	{name: "power-failure", harm: losesAll, inject: injection.powerFailure},
 	{name: "partition", harm: losesVictim, inject: injection.partition},
 	{name: "heartbeat-link", harm: losesVictim, inject: injection.heartbeatLink},
 	{name: "one-way", harm: losesVictim, inject: injection.oneWay},
 	{name: "short-partition", harm: losesVictim, inject: injection.shortPartition},
-	{name: "switch-blip", harm: blips, inject: func(in injection) error { return in.outage(in.names, 0.2, 0.7) }},
-	{name: "switch-outage", harm: stopsAll, inject: func(in injection) error { return in.outage(in.names, 0.8, 3) }},
+	{name: "switch-blip", harm: blips, inject: func(in injection) error { return in.outage(in.voters, 0.2, 0.7) }},
+	{name: "switch-outage", harm: stopsAll, inject: func(in injection) error { return in.outage(in.voters, 0.8, 3) }},
 	{name: "kill-daemon", harm: losesVictim, inject: injection.killDaemon},
 	{name: "hang-daemon", harm: losesVictim, inject: injection.hangDaemon},
 	{name: "kill-guard", harm: harmless, inject: injection.killGuard},
@@ -156,7 +169,7 @@ func (in injection) undo(line string) { _ = in.shell(line)() }
 func (in injection) awaitTakeover() error { return in.takenOver(in.ctx, in.node.Name()) }
 
 func (in injection) awaitRest() error {
-	return in.await(in.ctx, "an idle cluster", func() error { return in.atRest(in.ctx, in.names) })
+	return in.await(in.ctx, "an idle cluster", func() error { return in.atRest(in.ctx) })
 }
 
 // disconnected runs the steps while the nodes' links are broken in some way.
@@ -204,25 +217,9 @@ func (in injection) crash() error {
 	return nil
 }
 
-// quickReboot has the primary back before a standby is promoted.
-func (in injection) quickReboot() error {
-	in.node.PowerCycle(in.span(0, 0.2))
-	return nil
-}
-
-// divergeAndCrash gives the primary records that no standby has. It is back before, during or after the promotion.
-func (in injection) divergeAndCrash() error {
-	const unsent = `for pid in $(psql -h /tmp -Atc 'select pid from pg_stat_replication'); do kill -STOP $pid || :; done; psql -h /tmp -c checkpoint`
-	if err := in.postgres.script(in.ctx, in.node.Name(), unsent); err != nil {
-		return err
-	}
-	in.node.PowerCycle(in.span(1, 7))
-	return nil
-}
-
 // powerFailure takes all nodes down together. The victim may boot so late that the others begin without it.
 func (in injection) powerFailure() error {
-	for _, name := range in.others(in.node.Name()) {
+	for _, name := range in.voters {
 		in.rack.Machine(name).PowerCycle(chaosDeadtime / 3)
 	}
 	in.node.PowerCycle(in.span(0.3, 3))

@@ -15,14 +15,14 @@ import (
 
 // verdict is what the observers saw of one fault. None of it is the cluster's own word.
 type verdict struct {
-	setup  setup
+	layout layout
 	fault  chaosFault
 	victim string
 	// took is the time until full recovery, outage the longest wait for a commit.
 	took, outage time.Duration
 
 	twoWriters, twoPrimaries, twoAddresses time.Duration
-	acknowledged, lost, rebuilds           int
+	acknowledged, lost, rewinds, copies    int
 	resets, needlessResets                 []rack.Reset
 	needlessStops                          []target
 	// err is a state that was not reached, or an operator's command that failed.
@@ -47,8 +47,8 @@ func (v verdict) violations() (out []string) {
 }
 
 func (v verdict) String() string {
-	s := fmt.Sprintf("%-8s %-19s %s %-8s %5.1f s, no commit for %4.1f s, %d reset, %d rebuilt",
-		v.setup, v.fault.name, v.victim, v.fault.target, v.took.Seconds(), v.outage.Seconds(), len(v.resets), v.rebuilds)
+	s := fmt.Sprintf("%-14s %-19s %s %-8s %5.1f s, no commit for %4.1f s, %d reset, %d rewound, %d copied",
+		v.layout, v.fault.name, v.victim, v.fault.target, v.took.Seconds(), v.outage.Seconds(), len(v.resets), v.rewinds, v.copies)
 	if bad := v.violations(); len(bad) > 0 {
 		s += "  VIOLATION: " + strings.Join(bad, "; ") + " " + v.logs
 	}
@@ -58,7 +58,8 @@ func (v verdict) String() string {
 // try injects one fault into a healthy cluster, waits for the recovery and judges
 // all that happened since the previous verdict.
 func (k *chaosCluster) try(ctx context.Context, f chaosFault) verdict {
-	v := verdict{setup: k.setup, fault: f}
+	v := verdict{layout: k.layout, fault: f}
+	rewinds, copies := k.rejoins()
 	before := k.holders(time.Time{})
 	if v.victim, v.err = k.victim(ctx, f, before); v.err == nil {
 		k.logf("FAULT %s on %s, chance %.2f; holders %v", f.name, v.victim, f.chance, before)
@@ -68,17 +69,18 @@ func (k *chaosCluster) try(ctx context.Context, f chaosFault) verdict {
 		v.err = k.recovered(ctx)
 	}
 	if v.err == nil {
-		v.lost, v.err = k.postgres.clients.lostRows()
+		v.lost, v.err = k.ledger.Lost()
 	}
 	since := k.judged
 	k.judged = time.Now()
 	v.took = k.judged.Sub(since)
-	v.acknowledged, v.outage = k.postgres.clients.commits(since, k.judged)
-	v.rebuilds = k.postgres.rebuilt()
+	v.acknowledged, v.outage = k.ledger.Commits(since, k.judged)
+	v.rewinds, v.copies = k.rejoins()
+	v.rewinds, v.copies = v.rewinds-rewinds, v.copies-copies
 
 	writers, err := k.disk.Runs(writerID)
 	v.err = errors.Join(v.err, err)
-	primaries := k.postgres.clients.primaryRuns()
+	primaries := k.primaries.runs()
 	// A cluster is replaced after a violation, so any overlap is this fault's.
 	v.twoWriters, v.twoPrimaries = workload.Overlap(writers), workload.Overlap(primaries)
 	v.twoAddresses = k.address.Double(since, k.judged) + k.primaryAddress.Double(since, k.judged)
@@ -114,6 +116,10 @@ func (k *chaosCluster) try(ctx context.Context, f chaosFault) verdict {
 func (k *chaosCluster) victim(ctx context.Context, f chaosFault, holders map[target]string) (string, error) {
 	if f.target == atDC {
 		return k.dc(ctx, k.names[0])
+	}
+	if f.target == atStandby {
+		standbys := k.others(holders[atPrimary])
+		return standbys[int(f.chance*1000)%len(standbys)], nil
 	}
 	if holders[f.target] == "" {
 		return "", fmt.Errorf("the %s stopped before the fault", f.target)

@@ -35,6 +35,8 @@ func beatIP(i int) netip.Prefix   { return netip.MustParsePrefix(fmt.Sprintf("10
 // setting is what a cluster is made of.
 type setting struct {
 	nodes int
+	// arbiter adds one after the nodes.
+	arbiter bool
 	// keepalive, deadtime and initdead as ha.cf has them; empty is left out.
 	keepalive, deadtime, initdead string
 	// media is the kind of the beats' links, ucast or bcast.
@@ -64,10 +66,20 @@ func classic() setting {
 	return setting{nodes: 3, keepalive: "3", deadtime: "10", media: "ucast", resource: true, client: true, patience: 90 * time.Second}
 }
 
+func (s setting) machines() int {
+	if s.arbiter {
+		return s.nodes + 1
+	}
+	return s.nodes
+}
+
 func (s setting) haCF() string {
 	var b strings.Builder
 	for i := range s.nodes {
 		fmt.Fprintf(&b, "node %s\n", nodeName(i))
+	}
+	if s.arbiter {
+		fmt.Fprintf(&b, "arbiter %s\n", nodeName(s.nodes))
 	}
 	for _, d := range [][2]string{{"keepalive", s.keepalive}, {"deadtime", s.deadtime}, {"initdead", s.initdead}} {
 		if d[1] != "" {
@@ -77,7 +89,7 @@ func (s setting) haCF() string {
 	if s.media == "bcast" {
 		b.WriteString("bcast eth1\n")
 	} else {
-		for i := range s.nodes {
+		for i := range s.machines() {
 			fmt.Fprintf(&b, "ucast eth1 %s\n", beatIP(i).Addr())
 		}
 	}
@@ -122,12 +134,13 @@ const (
 type cluster struct {
 	setting
 	*labcluster.Cluster
-	c       *campaign
-	names   []string
-	outside *lab.Node
-	sampler *lab.Sampler
-	probe   *lab.Probe
-	wire    *lab.Wire
+	c *campaign
+	// names are the nodes, voters those and the arbiter.
+	names, voters []string
+	outside       *lab.Node
+	sampler       *lab.Sampler
+	probe         *lab.Probe
+	wire          *lab.Wire
 }
 
 // newCluster builds the lab and starts every daemon.
@@ -163,7 +176,7 @@ func (k *cluster) build(ctx context.Context) error {
 	if k.resource && k.cib == "" {
 		conf.CIB = fmt.Sprintf(document, floating)
 	}
-	for i := range k.setting.nodes {
+	for i := range k.machines() {
 		name := nodeName(i)
 		err := k.Add(name, lab.Link{Name: "eth0", Segment: segPublic, Addr: publicIP(i)}, lab.Link{Name: "eth1", Segment: segBeat, Addr: beatIP(i)})
 		if err == nil {
@@ -175,8 +188,9 @@ func (k *cluster) build(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		k.names = append(k.names, name)
+		k.voters = append(k.voters, name)
 	}
+	k.names = slices.Clone(k.voters[:k.nodes])
 	var err error
 	k.outside, err = k.Lab.AddNode(lab.Spec{Name: "client", Links: []lab.Link{
 		{Name: "eth0", Segment: segPublic, Addr: netip.MustParsePrefix("10.71.1.1/16")},

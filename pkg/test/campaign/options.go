@@ -20,7 +20,7 @@ type Options struct {
 	// Baseline is the program that the part compare measures beside it; empty
 	// means the last release, built from git.
 	Baseline string
-	// Parts are names of [Parts]; empty means all but chaos and compare.
+	// Parts are names of [Parts]; empty means all but chaos, compare and patroni.
 	Parts []string
 	// Seed decides when faults come; 0 draws one.
 	Seed uint64
@@ -55,9 +55,13 @@ type Options struct {
 	// Rate is the number of bad packets a second of flood.
 	Rate int
 	// Chaos is the number of faults of the part chaos, over all its set-ups.
-	// Setups and Kinds select set-ups and kinds of faults by name; empty means all.
-	Chaos         int
-	Setups, Kinds []string
+	// Setups, Shapes and Kinds select set-ups, shapes and kinds of faults by name; empty means all.
+	Chaos                 int
+	Setups, Shapes, Kinds []string
+	// OneShape runs each set-up in only one of the shapes, which the seed decides.
+	OneShape bool
+	// Bindir has PostgreSQL's programs; empty means Debian's latest.
+	Bindir string
 	// TempDir is where the labs lie; empty means the system's.
 	TempDir string
 	// Keep leaves the logs of the nodes behind although all went well.
@@ -78,7 +82,7 @@ func Short() Options {
 	o.Crashes, o.Cuts, o.Rounds, o.Faults, o.Classic = 4, 4, 3, 1, false
 	o.Steady, o.Calm, o.Flood, o.Idle, o.Hold = time.Minute, 5*time.Second, 5*time.Second, 4*time.Second, 3*time.Second
 	o.Nodes, o.Keepalive, o.Deadtime, o.Deaths, o.Rate = 8, "200ms", "1", 1, 20_000
-	o.LargeEdits, o.Chaos = 10, 15
+	o.LargeEdits, o.Chaos, o.OneShape = 10, 15, true
 	o.Edits, o.Commands, o.Kills = time.Second, 10, 30
 	o.Addresses, o.Dummies, o.Watch = 100, 150, 20*time.Second
 	return o
@@ -113,10 +117,11 @@ var parts = []part{
 	{"idle", "what an idle cluster of three costs", (*campaign).idle},
 	{"chaos", "random faults and operator actions under PostgreSQL, a slow service and an address", (*campaign).chaos},
 	{"compare", "address failover of two binaries at 75 ms / 300 ms", (*campaign).compare},
+	{"patroni", "time without writes to PostgreSQL beside Patroni, with default timers", (*campaign).besidePatroni},
 }
 
 // onRequest are the parts that run only when named: they need PostgreSQL or git.
-var onRequest = []string{"chaos", "compare"}
+var onRequest = []string{"chaos", "compare", "patroni"}
 
 // Parts returns the names of all parts with what they measure.
 func Parts() (out []string) {

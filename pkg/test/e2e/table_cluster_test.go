@@ -28,8 +28,9 @@ const (
 
 // tableService is a row in one cluster. The functions may be nil.
 type tableService struct {
-	// xml is the resource.
+	// xml is the resource, unless add makes it with a command.
 	xml string
+	add func()
 	// writers are the things that only one node may write to.
 	writers []writerHistory
 	// ready says whether the service on a node is of use, where its writes do not.
@@ -39,8 +40,6 @@ type tableService struct {
 	hinder func() (lift func())
 	// address tells that it is removed at the end of the lease, however slow its agent.
 	address bool
-	// warned tells that force does not release it, so the status must announce the reset.
-	warned bool
 }
 
 // tableCluster is three nodes under systemd, without fencing, whose holder runs some
@@ -94,7 +93,10 @@ func newTableCluster(t *testing.T, stop stopSpeed, rows []agentRow) *tableCluste
 	c.formed(directors...)
 	c.ok(holder, "cibadmin", "-M", "-c", "-o", "configuration", "-X", `<configuration><crm_config>`+noFencing+`</crm_config><resources>`+resources+
 		`</resources><constraints><rsc_location id="home" rsc-pattern=".*" node="`+holder+`" score="INFINITY"/></constraints></configuration>`)
-	for id := range c.services {
+	for id, s := range c.services {
+		if s.add != nil {
+			s.add()
+		}
 		c.servedBy(id, holder)
 	}
 	c.says(bystander, []string{"crmadmin", "-S", c.dc(directors...)}, "S_IDLE")
@@ -148,10 +150,7 @@ func (c *tableCluster) servedBy(id string, names ...string) {
 // try lets the fault happen, waits for the takeover and judges each row.
 func (c *tableCluster) try(fault holderFault, table *agentTable) {
 	var lifts []func()
-	for id, s := range c.services {
-		if s.warned && c.stop == slowStop {
-			c.says(bystander, []string{"crm_mon", "-1"}, "a loss of quorum may reset "+holder, "crm_resource --resource "+id+" --meta --set-parameter release-timeout")
-		}
+	for _, s := range c.services {
 		if s.hinder != nil {
 			lifts = append(lifts, s.hinder())
 		}

@@ -28,7 +28,7 @@ var agentRows = []agentRow{
 	{"nginx", "`nginx`", []string{debianAgents + "nginx", "/usr/sbin/nginx"}, installNginx},
 	{"redis", "`redis`", []string{debianAgents + "redis", "/usr/bin/redis-server"}, installRedis},
 	{"mysql", "`mysql`", []string{debianAgents + "mysql", "/usr/bin/mysqld_safe"}, installMySQL},
-	{"pgsqlms", "`pgsqlms`", []string{debianAgents + "pgsqlms", postgresBin + "/initdb"}, installPostgres},
+	{"postgres", "`postgres`", []string{postgresBin + "/initdb"}, installPostgres},
 	{"fs-builtin", "`Filesystem`, built in", []string{"/sbin/mkfs.ext4"}, installFilesystem("quorate")},
 	{"fs-debian", "`Filesystem`, Debian's", []string{debianAgents + "Filesystem", "/sbin/mkfs.ext4"}, installFilesystem("heartbeat")},
 	{"ip-lvs", "`IPaddr2`, `lvs_support` and `iflabel`", []string{debianAgents + "IPaddr2"}, installLVSAddress},

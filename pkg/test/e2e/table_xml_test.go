@@ -11,8 +11,6 @@ type tablePrimitive struct {
 	// agent is CLASS:TYPE or CLASS:PROVIDER:TYPE.
 	agent        string
 	params, meta []string
-	// monitors replaces the one plain monitor.
-	monitors string
 }
 
 // xml gives every operation far more time than any deadline, as administrators do.
@@ -22,10 +20,7 @@ func (p tablePrimitive) xml() string {
 	if len(words) == 3 {
 		agent += fmt.Sprintf(` provider=%q`, words[1])
 	}
-	ops := p.monitors
-	if ops == "" {
-		ops = `<op id="` + p.id + `-monitor" name="monitor" interval="10s" timeout="120s"/>`
-	}
+	ops := `<op id="` + p.id + `-monitor" name="monitor" interval="10s" timeout="120s"/>`
 	for _, name := range []string{"start", "stop"} {
 		ops += fmt.Sprintf(`<op id="%s-%s" name="%[2]s" interval="0" timeout="120s"/>`, p.id, name)
 	}

@@ -20,6 +20,7 @@ type Options struct {
 	Segments []string
 	// Files maps paths inside every node to files outside, such as the program
 	// under test to /lab/bin/quorate; /lab/bin is first in the nodes' PATH.
+	// A directory is shown read-only.
 	Files map[string]string
 	// Init is the program that becomes the first process of each node when it
 	// is run with the argument "lab-init"; it must call [InitMain] then. Empty

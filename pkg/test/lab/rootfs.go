@@ -160,7 +160,11 @@ func bindFiles(s *rootSpec, at func(string) string) error {
 		if err := os.MkdirAll(filepath.Dir(at(inside)), 0o755); err != nil {
 			return err
 		}
-		if err := bindFile(outside, at(inside)); err != nil {
+		bind := bindFile
+		if fi, err := os.Stat(outside); err == nil && fi.IsDir() {
+			bind = bindReadOnly
+		}
+		if err := bind(outside, at(inside)); err != nil {
 			return err
 		}
 	}

@@ -32,7 +32,7 @@ const (
 	unit = `#!/bin/sh
 for f in /proc/sys/net/ipv4/neigh/eth*/retrans_time_ms; do echo 100 >$f; done
 export GOMAXPROCS=1 ` + guard.StandIn + `=1 ` + guard.ResetFile + `=` + resetPath + `
-exec quorate run
+exec quorate "$1"
 `
 
 	respawnDelay = 100 * time.Millisecond // systemd's default RestartSec
@@ -147,11 +147,14 @@ func (r *Rack) report(err error) {
 // Machine is a node in a rack.
 type Machine struct {
 	*lab.Node
-	rack *Rack
+	// Arbiter, set before the daemon's first start, makes it an arbiter.
+	Arbiter bool
+	rack    *Rack
 
 	mu         sync.Mutex
 	daemon     *lab.Process
 	cancelBoot context.CancelFunc
+	unplugged  bool
 	dogTimeout time.Duration
 	dogExpires time.Time // zero while the watchdog is off
 }
@@ -200,7 +203,11 @@ func (m *Machine) StartDaemon() error {
 	if err := m.readWatchdogTimeout(); err != nil {
 		return err
 	}
-	p, err := m.Start(unitPath)
+	command := "run"
+	if m.Arbiter {
+		command = "arbiter"
+	}
+	p, err := m.Start(unitPath, command)
 	if err != nil {
 		return err
 	}
@@ -224,16 +231,35 @@ func (m *Machine) Daemon() *lab.Process {
 	return m.daemon
 }
 
-// PowerCycle kills the node and boots it again after a while, with all cables
-// connected. It returns when the node is off.
-func (m *Machine) PowerCycle(off time.Duration) {
+// Unplug kills the node. It stays off until the next PowerCycle, also if the device resets it.
+func (m *Machine) Unplug() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	m.powerOff()
+	m.unplugged = true
+}
+
+// powerOff needs m.mu.
+func (m *Machine) powerOff() {
 	if m.cancelBoot != nil {
 		m.cancelBoot()
 	}
 	m.rack.report(m.Crash())
 	m.dogExpires = time.Time{}
+}
+
+// PowerCycle kills the node and boots it again after a while, with all cables
+// connected. It returns when the node is off.
+func (m *Machine) PowerCycle(off time.Duration) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.unplugged = false
+	m.cycle(off)
+}
+
+// cycle needs m.mu.
+func (m *Machine) cycle(off time.Duration) {
+	m.powerOff()
 	ctx, cancel := context.WithCancel(m.rack.ctx)
 	m.cancelBoot = cancel
 	m.rack.workers.Go(func() {
@@ -266,7 +292,11 @@ func (m *Machine) reset(due time.Time, cause Cause, detail string) {
 	m.rack.mu.Lock()
 	m.rack.resets = append(m.rack.resets, Reset{time.Now(), due, m.Name(), cause, detail})
 	m.rack.mu.Unlock()
-	m.PowerCycle(bootDelay)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if !m.unplugged {
+		m.cycle(bootDelay)
+	}
 }
 
 func running(p *lab.Process) bool {

@@ -26,7 +26,7 @@ func main() {
 	}
 	flag.Bool("short", false, "small numbers, about two minutes in all; must be the first argument, others change it")
 	list := flag.Bool("list", false, "print the parts and exit")
-	names := flag.String("parts", "", "comma-separated parts; without it all but chaos and compare")
+	names := flag.String("parts", "", "comma-separated parts; without it all but chaos, compare and patroni")
 	jsonFile := flag.String("json", "", "write the report to `FILE` as JSON")
 	flag.StringVar(&o.Binary, "binary", "bin/quorate", "the program under test")
 	flag.Uint64Var(&o.Seed, "seed", 0, "seed of the moments of the faults; 0 draws one")
@@ -56,6 +56,11 @@ func main() {
 		o.Setups = strings.Split(s, ",")
 		return nil
 	})
+	flag.Func("shapes", "comma-separated shapes of the clusters of chaos: three, pair", func(s string) error {
+		o.Shapes = strings.Split(s, ",")
+		return nil
+	})
+	flag.StringVar(&o.Bindir, "bindir", "", "the `directory` of PostgreSQL's programs; without it Debian's latest")
 	flag.Func("kinds", "comma-separated kinds of faults of chaos (docs/chaos.md)", func(s string) error {
 		o.Kinds = strings.Split(s, ",")
 		return nil
