@@ -8,7 +8,6 @@ import (
 	"io"
 	"maps"
 	"net"
-	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -132,8 +131,9 @@ interrupted, the cluster carries on; run it again to see the rest.`,
 				s.Version, err = databases(r).Version(ctx, root, s)
 				return s, err
 			}
-			if s.Version = cmp.Or(s.Version, old.Version); !reflect.DeepEqual(s.WithDefaults(), old) {
-				return s, exitcode.Errorf(exitcode.Exists, "the database %s exists, with another definition; change it with: quorate postgres set %[1]s", s.Name)
+			s.Version = cmp.Or(s.Version, old.Version)
+			if flags := differingFlags(s.WithDefaults(), old); len(flags) > 0 {
+				return s, exitcode.Errorf(exitcode.Exists, "the database %s exists, and differs in %s; see quorate postgres status and quorate postgres set", s.Name, strings.Join(flags, ", "))
 			}
 			return s, nil
 		})
@@ -144,6 +144,18 @@ interrupted, the cluster carries on; run it again to see the rest.`,
 		}
 		return err
 	})
+}
+
+func differingFlags(a, b definition.Spec) (flags []string) {
+	for _, w := range definition.Words {
+		if !slices.Equal(a.Get(w.Name), b.Get(w.Name)) {
+			flags = append(flags, "--"+w.Name)
+		}
+	}
+	if !maps.Equal(a.Settings, b.Settings) {
+		flags = append(flags, "--set")
+	}
+	return flags
 }
 
 func printHowToConnect(w io.Writer, d *overview.Database) {
@@ -264,7 +276,7 @@ func forgetDatabase(ctx context.Context, r *runner.Runner, d *overview.Database)
 	if err := databases(r).ForgetPassword(ctx, d.Name); err != nil {
 		fmt.Fprintf(r.Env.Stderr, "warning: the password of %s may still be stored: %v\n", d.Name, err)
 	}
-	fmt.Fprintf(r.Env.Stdout, "The data of %s stays in %s on %s.\n", d.Name, d.Data, strings.Join(d.Nodes(), ", "))
+	fmt.Fprintf(r.Env.Stdout, "Any data of %s stays in %s on %s.\n", d.Name, d.Data, strings.Join(d.Nodes(), ", "))
 	if last := d.State.Record.Primary; last != "" {
 		fmt.Fprintf(r.Env.Stdout, "The last primary was %s. To start that server by hand, delete its standby.signal and empty its synchronous_standby_names.\n", last)
 	}

@@ -19,6 +19,6 @@ type Surveyed struct {
 	Version int `json:"version,omitempty"`
 	// Problems are sentences with their remedies.
 	Problems []string `json:"problems,omitempty"`
-	// Rejected is why a server does not work with the settings.
+	// Rejected is why a scratch server does not work with settings that are valid.
 	Rejected string `json:"rejected,omitempty"`
 }

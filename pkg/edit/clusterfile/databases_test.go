@@ -48,6 +48,8 @@ func TestDatabaseRoundTrip(t *testing.T) {
 	c := newCluster(t)
 	if r, err := c.build(databaseFile); err != nil || len(r.Secrets) > 0 {
 		t.Fatalf("the password is not left to apply: %v", err)
+	} else if len(r.Mistakes) > 0 {
+		t.Fatal(r.Mistakes)
 	}
 	c.apply(databaseFile)
 	if s, err := definition.Read(c.root, "db"); err != nil || s.Settings["search_path"] != `it's, "$user"` || s.Data != "/var/lib/postgresql/15/db" || s.ReadAddress.Bits != 24 {

@@ -18,8 +18,10 @@ func Write(root *cib.Element, s Spec) (*cib.Element, error) {
 	if err := cmp.Or(CheckName(s.Name), s.Validate()); err != nil {
 		return nil, err
 	}
-	if s.Version == 0 || !s.Address.IP.IsValid() {
-		return nil, fmt.Errorf("the database %s needs a version and an address", s.Name)
+	if s.Version == 0 {
+		return nil, fmt.Errorf("the database %s needs a version", s.Name)
+	} else if !s.Address.IP.IsValid() {
+		return nil, fmt.Errorf("the database %s needs an address", s.Name)
 	}
 	conf := root.First("configuration")
 	resources, constraints := cmp.Or(conf.First("resources"), cib.New("resources")), cmp.Or(conf.First("constraints"), cib.New("constraints"))

@@ -34,7 +34,7 @@ func (c complaints) err(name string) error {
 	if len(c) == 0 {
 		return nil
 	}
-	return refusal("%s cannot be set up so:\n  %s\nNothing was changed.", name, strings.Join(c.lines(), "\n  "))
+	return refusal("The definition of %s is refused:\n  %s\nNothing was changed.", name, strings.Join(c.lines(), "\n  "))
 }
 
 // survey asks the nodes at the same time. A nil question only finds out whether a node is recent enough.
@@ -130,7 +130,7 @@ func (c Cluster) Check(ctx context.Context, live, want *cib.Element) (objections
 		}
 		for node, a := range answers {
 			if a.Rejected != "" {
-				rejections.add(node, "PostgreSQL does not work with these settings: "+a.Rejected)
+				rejections.add(node, "PostgreSQL does not start with these settings: "+a.Rejected)
 			}
 		}
 		objections = append(objections, rejections.lines()...)

@@ -110,8 +110,10 @@ func (c Cluster) Take(ctx context.Context, name string, plan Planner) (Step, *ov
 
 const (
 	pollEvery = 50 * time.Millisecond
-	// progressEvery is the least time between two lines about one copy, and how long a brief state goes unmentioned.
+	// progressEvery is the least time between two lines about one thing, and how long a brief state goes unmentioned.
 	progressEvery = 2 * time.Second
+	// errorPatience is how long a server that is awaited may fail in the same way. Its supervisor tries again.
+	errorPatience = 30 * time.Second
 )
 
 // look is the cluster at one moment of a wait.
@@ -124,7 +126,7 @@ type look struct {
 func (c Cluster) await(ctx context.Context, name string, missing func(look) ([]string, error)) (*overview.Database, error) {
 	var known map[string][]health.Failure
 	var copied int64
-	advanced, spoke, said := time.Now(), time.Now(), map[string]bool{}
+	advanced, story := time.Now(), new(narrator)
 	for {
 		begun := time.Now()
 		root, err := c.Document(ctx)
@@ -156,12 +158,12 @@ func (c Cluster) await(ctx context.Context, name string, missing func(look) ([]s
 		if time.Since(advanced) > c.Timeout {
 			return d, exitcode.Errorf(exitcode.Timeout, "after %v, %s. The cluster carries on; see quorate postgres status", c.Timeout, strings.Join(lines, "; "))
 		}
-		if time.Since(spoke) >= progressEvery {
-			for _, line := range lines {
-				if !said[line] {
-					said[line], spoke = true, begun
-					c.Progress(line)
-				}
+		for _, line := range story.news(lines, begun) {
+			c.Progress(line)
+		}
+		for _, s := range d.Servers {
+			if s.Status.Error != "" && story.age(trouble(d, s), begun) > errorPatience {
+				return d, fmt.Errorf("%s\nThe cluster keeps trying; see quorate postgres status", trouble(d, s))
 			}
 		}
 		select {
@@ -170,6 +172,31 @@ func (c Cluster) await(ctx context.Context, name string, missing func(look) ([]s
 		case <-time.After(max(pollEvery, 2*time.Since(begun), min(time.Since(advanced)/50, time.Second))):
 		}
 	}
+}
+
+// narrator picks the lines of progress that are worth a user's attention. What precedes a colon is a line's topic.
+type narrator struct {
+	// since is when each line of the last look appeared, and spoke when each topic appeared or was last told.
+	since, spoke map[string]time.Time
+	told         map[string]bool
+}
+
+func (n *narrator) news(lines []string, now time.Time) (out []string) {
+	since, spoke, told := map[string]time.Time{}, map[string]time.Time{}, map[string]bool{}
+	for _, line := range lines {
+		topic, _, _ := strings.Cut(line, ": ")
+		since[line], spoke[topic], told[line] = cmp.Or(n.since[line], now), cmp.Or(spoke[topic], n.spoke[topic], now), told[line] || n.told[line]
+		if !told[line] && now.Sub(spoke[topic]) >= progressEvery {
+			out, spoke[topic], told[line] = append(out, line), now, true
+		}
+	}
+	n.since, n.spoke, n.told = since, spoke, told
+	return out
+}
+
+// age returns for how long a line has been true.
+func (n *narrator) age(line string, now time.Time) time.Duration {
+	return now.Sub(cmp.Or(n.since[line], now))
 }
 
 func bytesCopied(d *overview.Database) (n int64) {
@@ -182,7 +209,7 @@ func bytesCopied(d *overview.Database) (n int64) {
 func newFailure(name string, known, now map[string][]health.Failure) error {
 	for _, id := range definition.ResourceIDs(name) {
 		for _, f := range now[id] {
-			if !slices.ContainsFunc(known[id], func(k health.Failure) bool { return k.Node == f.Node && k.Call == f.Call }) {
+			if !f.Tolerated() && !slices.ContainsFunc(known[id], func(k health.Failure) bool { return k.Node == f.Node && k.Call == f.Call }) {
 				return fmt.Errorf("%s\nSee quorate postgres status. Fix the cause, then: quorate resource retry %s", f.Text, id)
 			}
 		}
@@ -216,7 +243,7 @@ func managed(d *overview.Database, s overview.Server) error {
 // trouble is [overview.Database.Trouble] in one line, for a server that is not yet as it should be.
 func trouble(d *overview.Database, s overview.Server) string {
 	text, _ := d.Trouble(s)
-	return cmp.Or(text, "the server on "+s.Node+" has yet to do it")
+	return cmp.Or(text, "the server on "+s.Node+" has yet to report the change")
 }
 
 // planned reports whether the cluster is doing, or about to do, anything to the database's resources.

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/pkg/edit"
 	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/postgres"
 	"github.com/quorate/quorate/pkg/postgres/definition"
 	"github.com/quorate/quorate/pkg/postgres/overview"
 )
@@ -104,6 +105,9 @@ func (c Cluster) AwaitDefinition(ctx context.Context, p *edit.Proposal, name str
 func (l look) awaited(s overview.Server) []string {
 	if s.Status.State == "" {
 		return []string{"the server on " + s.Node + " has yet to start"}
+	} else if s.Role == postgres.Empty && s.Status.Error == "" && l.Primary == "" {
+		text, _ := l.WhyNoPrimary()
+		return []string{text}
 	}
 	if text, _ := l.Trouble(s); text != "" {
 		return []string{text}

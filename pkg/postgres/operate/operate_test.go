@@ -151,3 +151,14 @@ func TestProblems(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyLastingStatesAreTold(t *testing.T) {
+	var n narrator
+	var told []string
+	for second, lines := range [][]string{{"brief", "copy: 1%"}, {"copy: 2%", "slow"}, {"copy: 3%", "slow"}, {"copy: 4%", "slow", "slow"}, {"copy: 5%", "slow"}, {"slow"}} {
+		told = append(told, n.news(lines, time.Unix(int64(second), 0))...)
+	}
+	if want := []string{"copy: 3%", "slow", "copy: 5%"}; !slices.Equal(told, want) || n.age("slow", time.Unix(9, 0)) != 8*time.Second {
+		t.Errorf("told %q", told)
+	}
+}

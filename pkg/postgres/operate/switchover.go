@@ -141,8 +141,13 @@ func (c Cluster) AwaitPrimary(ctx context.Context, step Step, before *overview.D
 			return []string{"the request has yet to reach this node"}, nil
 		case l.Primary == step.Node:
 			missing := l.addressesDue()
-			if old := l.Server(before.Primary); before.Primary != "" && old.Idle == "" && !l.Current(old) {
-				missing = append(missing, l.Primary+" accepts writes; "+trouble(l.Database, old))
+			for _, s := range l.Servers {
+				if worked := s.Node == before.Primary || before.Current(before.Server(s.Node)); worked && s.Node != l.Primary && s.Idle == "" && !l.Current(s) {
+					missing = append(missing, trouble(l.Database, s))
+				}
+			}
+			if l.CommitsWait() && l.Durability != postgres.Strict {
+				missing = append(missing, "commits wait for a standby")
 			}
 			return missing, nil
 		case l.Primary != "" && r.Wanted != step.Node:

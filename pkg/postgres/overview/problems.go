@@ -36,7 +36,7 @@ func (d *Database) problems(mistakes error) []Problem {
 		list = append(list, Problem{Text: "no node has the read address", Remedy: "quorate why " + d.Name + "-read-address"})
 	}
 	for _, s := range d.Servers {
-		if text, remedy := d.Trouble(s); text != "" {
+		if text, remedy := d.Trouble(s); text != "" && (len(d.State.Statuses) > 0 || s.Idle != "") {
 			list = append(list, Problem{Node: s.Node, Text: text, Remedy: remedy})
 		}
 		if slots := s.Status.LostSlots; len(slots) > 0 {
@@ -52,14 +52,13 @@ func (d *Database) problems(mistakes error) []Problem {
 // whole returns what keeps clients from committing, or leaves their commits on one server.
 func (d *Database) whole() Problem {
 	r := d.State.Record
-	waitsFor := d.State.Statuses[d.Primary].WaitsFor
 	switch {
 	case d.Primary == "":
 		text, remedy := d.WhyNoPrimary()
 		return Problem{Outage: true, Text: "there is no primary: " + text, Remedy: remedy}
 	case d.Address.IP != "" && d.Address.Node != d.Primary:
 		return Problem{Outage: true, Text: "the primary does not have the address", Remedy: "quorate why " + d.Name + "-address"}
-	case len(waitsFor) > 0 && !slices.ContainsFunc(waitsFor, func(n string) bool { return d.Follows(d.Server(n)) }):
+	case d.CommitsWait():
 		p := Problem{Outage: true, Text: "commits wait, because no standby is in sync"}
 		if d.Durability == postgres.Strict {
 			p.Remedy = "bring a standby back, or go on with one server: quorate postgres set " + d.Name + " --durability sync"
@@ -69,6 +68,12 @@ func (d *Database) whole() Problem {
 		return Problem{Text: fmt.Sprintf("no standby is in sync: new commits are only on %s, and no other server can be promoted", d.Primary)}
 	}
 	return Problem{}
+}
+
+// CommitsWait reports whether the primary waits only for standbys that do not stream.
+func (d *Database) CommitsWait() bool {
+	waitsFor := d.State.Statuses[d.Primary].WaitsFor
+	return len(waitsFor) > 0 && !slices.ContainsFunc(waitsFor, func(n string) bool { return d.Follows(d.Server(n)) })
 }
 
 // WhyNoPrimary explains that no server accepts writes.

@@ -63,7 +63,8 @@ func TestSettingsAreTriedOnAServer(t *testing.T) {
 			t.Parallel()
 			name, value, _ := definition.ParseSetting(setting)
 			got := Run(t.Context(), adminapi.Survey{Spec: definition.Spec{Name: "absent", Settings: map[string]string{name: value}}, Settings: true})
-			if len(got.Problems) > 0 || (got.Rejected == "") != (want == "") || !strings.Contains(got.Rejected, want) {
+			said := strings.Join(got.Problems, "") + got.Rejected
+			if (len(got.Problems) > 0) != (name == "work_men") || (said == "") != (want == "") || !strings.Contains(said, want) {
 				t.Errorf("%+v", got)
 			}
 		})

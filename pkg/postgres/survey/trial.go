@@ -22,11 +22,15 @@ import (
 	"github.com/quorate/quorate/pkg/sys/realtime"
 )
 
+// errInvalid marks settings that PostgreSQL cannot read.
+var errInvalid = errors.New("PostgreSQL refuses the settings")
+
 // try starts a scratch server with the shared settings, logs in, and returns why that fails. Parsing them would
-// not be enough: a missing library or certificate, or too much memory, shows only at a start.
+// not be enough: a missing library or certificate, or too much memory, shows only at a start. But a user
+// may know better than that, as when the real server has the huge pages.
 func try(ctx context.Context, real *datadir.Dir, s definition.Spec) (rejected string, err error) {
 	defer func() {
-		if err != nil {
+		if err != nil && !errors.Is(err, errInvalid) {
 			err = fmt.Errorf("the settings could not be tried on a scratch server: %w", err)
 		}
 	}()
@@ -40,6 +44,9 @@ func try(ctx context.Context, real *datadir.Dir, s definition.Spec) (rejected st
 	}
 	if err := real.AsOwner(func() error { return configure(scratch, real.Path, s.Settings) }); err != nil {
 		return "", err
+	}
+	if _, said, err := realtime.Output(real.Command(ctx, "postgres", "-C", "port", "-D", scratch, "-c", "log_line_prefix=")); err != nil {
+		return "", cmp.Or(ctx.Err(), fmt.Errorf("%w: %s", errInvalid, complaint(said)))
 	}
 	// These outrank the file, whose values are still checked. Nothing of this server may reach the user's WAL archive.
 	args := []string{"-D", scratch, "-k", scratch, "-h", "", "-p", "5432", "-c", "archive_mode=off", "-c", "log_destination=stderr",

@@ -104,7 +104,7 @@ func TestManualPostgreSQL(t *testing.T) {
 	write()
 	m.expectExit("n2", 0, "quorate postgres add db --address 192.0.2.20 --read-address 192.0.2.21", "already configured")
 	m.expectExit("n2", 78, "quorate postgres add other --address 192.0.2.22 --port 5433 --data /var/lib/postgresql/*/db", "has the directory")
-	m.expectExit("n2", 78, "quorate postgres set shared_preload_libraries=missing", `n1, n2, n3: PostgreSQL does not work`)
+	m.expectExit("n2", 78, "quorate postgres set shared_preload_libraries=missing", `n1, n2, n3: PostgreSQL does not start`)
 
 	m.follow(guide, "Everyday work")
 	m.owned(address, "n2")
