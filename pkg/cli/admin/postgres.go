@@ -59,7 +59,9 @@ func chooseDatabase(ctx context.Context, r *runner.Runner, args []string, takesN
 	if name, err = operate.Choose(root, name); err != nil {
 		return nil, "", err
 	}
-	d, err = overview.Look(root, name)
+	if d, err = overview.Look(root, name); err == nil && d.Isolated {
+		err = exitcode.Errorf(exitcode.Quorum, "%s cannot be changed from this node, which has no quorum; see quorate status", name)
+	}
 	return d, node, err
 }
 

@@ -144,11 +144,17 @@ func TestProblems(t *testing.T) {
 	delete(s.statuses, "b")
 	s.change("a", func(x *definition.Status) { x.WaitsFor = []string{"b"} })
 	s.change("c", func(x *definition.Status) { x.Problem = postgres.ForeignData })
-	_, d := s.look(t)
+	root, d := s.look(t)
 	for _, want := range []string{"b is offline", "on c holds another database"} {
 		if !slices.ContainsFunc(d.Problems, func(p overview.Problem) bool { return strings.Contains(p.Text, want) }) {
 			t.Errorf("%q is not in %+v", want, d.Problems)
 		}
+	}
+	if !d.CommitsWait() {
+		t.Error("commits do not wait for b")
+	}
+	if d, err := overview.Look(root.WithAttr("have-quorum", "0"), "db"); err != nil || len(d.Problems) != 1 || !strings.Contains(d.Problems[0].Text, "no quorum") {
+		t.Errorf("without quorum: %v, %+v", err, d)
 	}
 }
 

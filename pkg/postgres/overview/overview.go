@@ -35,6 +35,8 @@ type Database struct {
 	// Disabled tells that the resource is to be stopped, and Unmanaged that it is in maintenance.
 	Disabled  bool `json:"-"`
 	Unmanaged bool `json:"-"`
+	// Isolated tells that the document is that of a node without quorum, which knows nothing of the others.
+	Isolated bool `json:"-"`
 }
 
 // Address is a floating address. Node is "" while it runs nowhere.
@@ -91,6 +93,7 @@ func Of(root *cib.Element, res *pengine.Result, name string) (*Database, error) 
 	}
 	d := &Database{Name: name, Version: spec.Version, Data: spec.Data, Port: spec.Port, Durability: spec.Durability,
 		Allow: []string{}, Settings: map[string]string{}, Servers: []Server{}, Spec: spec, State: state}
+	d.Isolated = root.Get("have-quorum") == "0"
 	maps.Copy(d.Settings, spec.Settings)
 	for _, network := range spec.Allow {
 		d.Allow = append(d.Allow, network.String())

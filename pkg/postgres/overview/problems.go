@@ -23,6 +23,9 @@ func (d *Database) problems(mistakes error) []Problem {
 	if mistakes != nil {
 		list = append(list, Problem{Text: "the definition has mistakes: " + strings.ReplaceAll(mistakes.Error(), "\n", "; "), Remedy: "quorate postgres set " + d.Name})
 	}
+	if d.Isolated {
+		return append(list, Problem{Outage: true, Text: "this node has no quorum, so it does not know what the servers on other nodes do", Remedy: "ask on another node; see quorate status"})
+	}
 	if d.Disabled {
 		return append(list, Problem{Outage: true, Text: "it is configured to be stopped", Remedy: "quorate resource start " + d.Name + "-clone"})
 	}
