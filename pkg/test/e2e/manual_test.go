@@ -96,8 +96,8 @@ func TestManualPostgreSQL(t *testing.T) {
 		if b.place != "" {
 			m.script(b.place, strings.NewReplacer(inLab...).Replace(b.text))
 		} else {
-			m.write("n1", "/root/cluster.yaml", b.text, 0o644)
-			m.ok("n1", "quorate", "apply", "--check", "/root/cluster.yaml")
+			m.write("n1", "/var/lib/cluster.yaml", b.text, 0o644)
+			m.ok("n1", "quorate", "apply", "--check", "/var/lib/cluster.yaml")
 		}
 	}
 	m.script("outside", sql("192.0.2.20", "", "create table t (n int primary key)"))
@@ -110,7 +110,7 @@ func TestManualPostgreSQL(t *testing.T) {
 	m.owned(address, "n2")
 	write()
 	m.eventuallyPrints("outside", sql("192.0.2.20", "", "show max_connections"), "200")
-	m.expectExit("n3", 0, "quorate export >/root/cluster.yaml && quorate apply /root/cluster.yaml", "Nothing to change")
+	m.expectExit("n3", 0, "quorate export >/var/lib/cluster.yaml && quorate apply /var/lib/cluster.yaml", "Nothing to change")
 
 	m.follow(guide, "Failures and rejoin")
 	m.eventuallyPrints("n1", "quorate postgres status", "Kept aside on n3")
