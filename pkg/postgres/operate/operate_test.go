@@ -168,3 +168,10 @@ func TestOnlyLastingStatesAreTold(t *testing.T) {
 		t.Errorf("told %q", told)
 	}
 }
+
+func TestInterruptedCopyIsNoRebuild(t *testing.T) {
+	was := overview.Server{KeptAside: []string{"old-1"}, Status: healthy().statuses["b"]}
+	if replaced(was, was) || !replaced(was, overview.Server{KeptAside: []string{"old-1", "old-2"}}) || !replaced(overview.Server{}, overview.Server{}) {
+		t.Error("a rebuild is not told from a start on the old data")
+	}
+}

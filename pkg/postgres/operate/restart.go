@@ -124,6 +124,14 @@ func (c Cluster) AwaitRequest(ctx context.Context, step Step, before *overview.D
 				missing = append(missing, trouble(l.Database, other))
 			}
 		}
+		if rebuilds && (len(missing) == 0 || s.Status.Problem != "") && !replaced(was, s) {
+			return nil, fmt.Errorf("%s runs on its old data, because the copy did not finish; its supervisor.log has the cause. Then run rebuild again", s.Node)
+		}
 		return missing, nil
 	})
+}
+
+// replaced reports whether a server that runs has other data than it had: the old data is then set aside.
+func replaced(was, now overview.Server) bool {
+	return was.Status.System == "" || slices.ContainsFunc(now.KeptAside, func(dir string) bool { return !slices.Contains(was.KeptAside, dir) })
 }
