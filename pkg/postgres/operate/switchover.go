@@ -128,6 +128,9 @@ func ForcePromotion(node string) Planner {
 			}
 		}
 		title := fmt.Sprintf("Promote %s, and give up the commits of %s that it lacks", s.Node, d.Name)
+		if former := d.State.Record.Primary; former != "" && former != s.Node {
+			title += "; if " + former + " returns, set its data aside and copy it"
+		}
 		return Step{title, s.Node, d.State.Record.Forced(s.Node, s.Status.Report)}, nil
 	}
 }
