@@ -39,7 +39,7 @@ func BeforeComment(line string) string {
 	return line
 }
 
-// FirstWord returns the first word of a line that is no comment. It is for files whose lines end in keys.
+// FirstWord returns the first word of a line that is no comment. It is for files whose values are passed on as bytes.
 func FirstWord(line string) string {
 	for word := range strings.FieldsSeq(BeforeComment(line)) {
 		return word

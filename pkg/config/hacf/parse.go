@@ -28,7 +28,7 @@ func parse(r io.Reader, file string, port int) (*Config, []diag.Diagnostic, erro
 	if len(text) > maxSize {
 		return nil, nil, fmt.Errorf("%s has more than %d bytes: this is no ha.cf", file, maxSize)
 	}
-	lines, refusal := diag.ReadLines(file, string(text), diag.BeforeComment)
+	lines, refusal := diag.ReadLines(file, string(text), names)
 	if refusal != nil {
 		return nil, nil, diag.Refusal(refusal)
 	}
@@ -44,6 +44,14 @@ func parse(r io.Reader, file string, port int) (*Config, []diag.Diagnostic, erro
 	p.line = 0
 	p.finish()
 	return p.cfg, p.diags, diag.Refusal(p.diags)
+}
+
+// names returns what must be UTF-8 in a line. Paths, commands and variables are passed on as bytes.
+func names(line string) string {
+	if key := diag.FirstWord(line); !strings.EqualFold(key, "node") {
+		return key
+	}
+	return diag.BeforeComment(line)
 }
 
 // parser is the state of reading one file.

@@ -94,17 +94,10 @@ func Parse(file, text string, lookup Lookup) (*Config, []diag.Diagnostic) {
 	return p.build(head, virtuals)
 }
 
-// settings returns a line without what may be in any encoding: comments, and passwords, which servers get as they are.
+// settings returns what must be UTF-8 in a line: its key. A request or the expected answer is in the server's encoding.
 func settings(line string) string {
-	key, v, _ := strings.Cut(strings.TrimSpace(line), "=")
-	switch k := strings.ToLower(strings.TrimSpace(key)); {
-	case strings.HasPrefix(k, "#"), k == "comment", k == "passwd", k == "secret":
-		return ""
-	case strings.HasPrefix(k, "real"):
-		return diag.BeforeComment(line)
-	default:
-		return key + unquote(k, strings.TrimSpace(v))
-	}
+	key, _, _ := strings.Cut(diag.BeforeComment(line), "=")
+	return key
 }
 
 // put adds a key to a section.

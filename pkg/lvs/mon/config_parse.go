@@ -67,7 +67,7 @@ func Parse(file, text string) (*Config, []diag.Diagnostic) {
 	p := &parser{c: &Config{File: file, AlertDirs: []string{"/usr/local/lib/mon/alert.d", "alert.d"}, MonitorDirs: []string{"/usr/local/lib/mon/mon.d", "mon.d"}, StateDir: "/var/lib/mon", LogDir: "/var/log/mon", ConfigDir: filepath.Dir(file),
 		MaxProcs: 20, HistLength: 100, AuthFile: "auth.cf", AuthTypes: []string{"getpwnam"}, ServerPort: defaultPort, TrapPort: defaultPort, ClientTimeout: 60 * time.Second, Facility: "daemon", Groups: map[string][]string{}},
 		base: baseDir, behavior: SuppressAlerts}
-	lines, refusal := diag.ReadLines(file, text, diag.BeforeComment)
+	lines, refusal := diag.ReadLines(file, text, diag.FirstWord)
 	if refusal != nil {
 		return nil, refusal
 	}

@@ -30,7 +30,7 @@ func readLogdConfig(path string) (*config, error) {
 	case err != nil:
 		return nil, exitcode.Errorf(1, "ha_logd: %w", err)
 	}
-	lines, refusal := diag.ReadLines(path, string(text), diag.BeforeComment)
+	lines, refusal := diag.ReadLines(path, string(text), diag.FirstWord)
 	if refusal != nil {
 		return nil, exitcode.Errorf(1, "%w", diag.Refusal(refusal))
 	}
