@@ -275,6 +275,7 @@ func (d pgDatabase) withdraw(ctx context.Context) {
 }
 
 func (d pgDatabase) stop(ctx context.Context) error {
+	before, _ := d.dir.Role() // unknown is not promoted
 	// The attributes go first, so that the primary does not wait for this server.
 	asking, cancel := context.WithTimeout(ctx, 700*time.Millisecond)
 	defer cancel()
@@ -291,6 +292,11 @@ func (d pgDatabase) stop(ctx context.Context) error {
 		_ = d.installed() // without the programs a stop may take longer
 	}
 	patience := min(d.stopPatience(time.Minute), 30*time.Second)
+	if before == control.Promoted {
+		// Only a node without a lease skips the demotion. It is reset unless this ends in
+		// seconds, and an orderly shutdown would wait for standbys that it cannot reach.
+		patience = 0
+	}
 	if err = errors.Join(err, d.server.Stop(ctx, server.Shutdown{Patience: patience, Grace: patience / 6})); err != nil {
 		return err
 	}
