@@ -54,9 +54,16 @@ func (a *assessment) unpromoted(id, clone string) finding.Finding {
 }
 
 // busy says what a server does that ends by itself, or returns "".
-func busy(s definition.Status) string {
-	if s.Error != "" || s.Problem != "" {
+// A supervisor reports an error if a start fails, or if no WAL arrives for some seconds.
+func busy(d *overview.Database, node string) string {
+	s := d.State.Statuses[node]
+	switch supervised := !d.Unmanaged && !d.Server(node).Unmanaged; {
+	case s.Error != "" || s.Problem != "":
 		return ""
+	case supervised && s.State == postgres.Stopped:
+		return "about to start"
+	case supervised && s.State == postgres.Standby && !s.Streaming && d.Primary != "":
+		return "connecting to the primary"
 	}
 	return map[postgres.State]string{postgres.Starting: "starting", postgres.Stopping: "stopping", postgres.Empty: "waiting for its copy",
 		postgres.Creating: "being created", postgres.Copying: "being copied", postgres.Rewinding: "being rewound"}[s.State]
@@ -92,8 +99,8 @@ func (a *assessment) server(d *overview.Database, node string) {
 		a.Findings.Add(finding.ServerDataUnfit, d.Name, node, "cannot follow the primary, and may have commits that the primary lacks")
 	case s.Error != "":
 		a.Findings.Add(finding.ServerFault, d.Name, node, "reports: "+s.Error)
-	case busy(s) != "":
-		a.Findings.Add(finding.ServerBusy, d.Name, node, busy(s))
+	case busy(d, node) != "":
+		a.Findings.Add(finding.ServerBusy, d.Name, node, busy(d, node))
 	case d.Primary != "" && node != d.Primary && !s.Streaming:
 		a.Findings.Add(finding.ServerFault, d.Name, node, "does not replicate")
 	}
@@ -122,7 +129,7 @@ func (a *assessment) primary(d *overview.Database, node string) {
 		a.Findings.Add(finding.ServerFault, d.Name, node, "has not reported its state")
 		return
 	case s.State != postgres.Primary:
-		if busy(s) == "" { // or it restarts
+		if busy(d, node) == "" { // or it restarts
 			a.Findings.Add(finding.NoPrimary, d.Name, "the server on "+node+" does not run as one", "quorate postgres status "+d.Name)
 		}
 		return
@@ -130,9 +137,11 @@ func (a *assessment) primary(d *overview.Database, node string) {
 	// A standby that restarts or rejoins is back by itself.
 	returns := false
 	for other, standby := range d.State.Statuses {
-		returns = returns || other != node && (busy(standby) != "" || standby.Streaming)
+		returns = returns || other != node && (busy(d, other) != "" || standby.Streaming)
 	}
-	if len(s.WaitsFor) > 0 && !slices.ContainsFunc(s.WaitsFor, func(standby string) bool { _, streams := s.Lags[standby]; return streams }) {
+	// Under sync the primary waits for such a one only for a moment.
+	waits := len(s.WaitsFor) > 0 && !slices.ContainsFunc(s.WaitsFor, func(standby string) bool { _, streams := s.Lags[standby]; return streams })
+	if waits && (d.Durability == postgres.Strict || !returns) {
 		a.Findings.Add(finding.CommitsWait, d.Name, node)
 	}
 	if len(d.State.Record.Standbys) == 0 && len(d.Servers) > 1 {

@@ -19,8 +19,9 @@ import (
 
 // servers is a database on a, b and c, of which a is the primary and the others are in sync.
 type servers struct {
-	record   postgres.Record
-	statuses map[string]*definition.Status
+	record     postgres.Record
+	statuses   map[string]*definition.Status
+	durability postgres.Durability
 }
 
 func workingServers() servers {
@@ -28,7 +29,7 @@ func workingServers() servers {
 	s := servers{postgres.Record{System: "1", Primary: "a", Timeline: 1, Standbys: []string{"b", "c"}}, map[string]*definition.Status{
 		"a": {Report: report, WaitsFor: []string{"b", "c"}, Lags: map[string]definition.Lag{"b": {}, "c": {}}},
 		"b": {Report: report, Streaming: true},
-		"c": {Report: report, Streaming: true}}}
+		"c": {Report: report, Streaming: true}}, postgres.Sync}
 	s.statuses["a"].State = postgres.Primary
 	return s
 }
@@ -50,13 +51,13 @@ func (s servers) input(t *testing.T) Input {
 	}
 	for node, status := range s.statuses {
 		score := postgres.Ineligible
-		if reports.Eligible(s.record, node) {
+		if reports.Eligible(s.record, node) || node == s.record.Primary && status.State == postgres.Stopped {
 			score = map[bool]int{true: 1000, false: 500}[node == s.record.Primary]
 		}
 		attributes += fmt.Sprintf(" %s:master-db=%d %[1]s:#pg-db=%[3]s", node, score, strings.NewReplacer(`"`, "&quot;", " ", "&#32;").Replace(status.Encode()))
 	}
 	in := scene{attributes: attributes}.input(t)
-	root, err := definition.Write(in.Root, definition.Spec{Name: "db", Version: 15, Address: definition.Address{IP: netip.MustParseAddr("192.0.2.20")}})
+	root, err := definition.Write(in.Root, definition.Spec{Name: "db", Version: 15, Durability: s.durability, Address: definition.Address{IP: netip.MustParseAddr("192.0.2.20")}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -84,13 +85,24 @@ func TestDatabaseFindings(t *testing.T) {
 	}{
 		{"all is well", func(*servers) {}, "", ""},
 		{"only one standby is needed in sync", func(s *servers) { s.record.Standbys = []string{"b"} }, "", ""},
-		{"a standby does not replicate", func(s *servers) { s.record.Standbys, s.statuses["c"].Streaming = []string{"b"}, false }, "degraded:database-server", "db on c does not replicate"},
-		{"no standby does", func(s *servers) { s.alone(postgres.Standby) }, "degraded:database-server degraded:no-sync-standby", "if a fails"},
+		{"a standby does not replicate", func(s *servers) {
+			s.record.Standbys, s.statuses["c"].Streaming, s.statuses["c"].Error = []string{"b"}, false, "no WAL comes from a"
+		}, "degraded:database-server", "db on c reports: no WAL comes from a"},
+		{"no standby does", func(s *servers) {
+			s.alone(postgres.Standby)
+			s.statuses["b"].Error, s.statuses["c"].Error = "no WAL comes from a", "no WAL comes from a"
+		}, "degraded:database-server degraded:no-sync-standby", "if a fails"},
+		{"the moment after a switchover", func(s *servers) { s.alone(postgres.Standby); s.statuses["a"].WaitsFor = []string{postgres.Nobody} },
+			"warning:database-busy warning:no-sync-standby", "db on b is connecting"},
+		{"the middle of a restart", func(s *servers) { s.statuses["a"].State = postgres.Stopped }, "warning:database-busy", "db on a is about to start"},
 		{"a rejoin", func(s *servers) { s.alone(postgres.Rewinding) }, "warning:database-busy warning:no-sync-standby", "db on b is being rewound"},
 		{"a copy fails", func(s *servers) { s.statuses["b"].State, s.statuses["b"].Error = postgres.Copying, "disk full" }, "degraded:database-server", "disk full"},
 		{"foreign data", func(s *servers) { s.statuses["b"].Problem = postgres.ForeignData }, "degraded:database-server", "quorate postgres rebuild db b"},
 		{"a restart of the primary", func(s *servers) { s.statuses["a"].State = postgres.Starting }, "warning:database-busy", "db on a is starting"},
-		{"commits wait", func(s *servers) { s.alone(postgres.Copying); s.statuses["a"].WaitsFor = []string{postgres.Nobody} },
+		{"commits wait", func(s *servers) {
+			s.alone(postgres.Copying)
+			s.statuses["a"].WaitsFor, s.durability = []string{postgres.Nobody}, postgres.Strict
+		},
 			"down:commits-wait warning:database-busy warning:no-sync-standby", "--durability sync"},
 		{"the last commits are missing", func(s *servers) { s.alone(postgres.Standby); delete(s.statuses, "a") },
 			"down:no-primary down:resource-down", "only a is known to have every commit"},

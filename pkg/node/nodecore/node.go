@@ -358,7 +358,7 @@ func (n *Node) Result(r *lrmcore.Result) {
 		n.Controller.Refused(n.host.Now(), &r.Op, r.ExitReason)
 		return
 	}
-	if r.Op.Name == "stop" && r.Succeeded() && r.ExecTime > n.slowStops[cib.BaseID(r.Op.Resource)] {
+	if needsItsStop(&r.Op) && r.Succeeded() && r.ExecTime > n.slowStops[cib.BaseID(r.Op.Resource)] {
 		n.noteStop(r.Op.Resource, r.ExecTime)
 	}
 	delete(n.unprobed, r.Op.Resource)

@@ -152,6 +152,12 @@ func (n *Node) planFor(id string) *exclusion.Plan {
 	return n.rules.Plan(s, n.rules.Want(s, func() []string { return n.rules.Dependants(id) }))
 }
 
+// needsItsStop reports whether an operation is a stop that should fit the deadline. A PostgreSQL server
+// of ours recovers from a kill by itself, and a longer deadline would only delay its failover.
+func needsItsStop(op *lrmcore.Op) bool {
+	return op.Name == "stop" && (op.Provider != "quorate" || op.Type != "postgres")
+}
+
 // maxWarnings bounds what one node publishes.
 const maxWarnings = 10
 

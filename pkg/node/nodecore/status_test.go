@@ -39,3 +39,11 @@ func TestServiceIsOutOfReachUntilTheClusterRestartsIt(t *testing.T) {
 		}
 	}
 }
+
+func TestSlowStopOfOurDatabaseIsNoProblem(t *testing.T) {
+	for _, op := range []lrmcore.Op{{Provider: "quorate", Type: "postgres"}, {Provider: "heartbeat", Type: "pgsqlms"}} {
+		if op.Name = "stop"; needsItsStop(&op) != (op.Provider == "heartbeat") {
+			t.Errorf("%s:%s: %v", op.Provider, op.Type, needsItsStop(&op))
+		}
+	}
+}
