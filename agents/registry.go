@@ -36,7 +36,6 @@ var builtins = sync.OnceValue(func() map[[3]string]Agent {
 	add(newPing("pingd"), "pingd", ocf, pcmk)
 	add(newMailTo(), "MailTo", ocf, v1)
 	add(newMySQL(), "mysql", ocf)
-	add(newPgsqlms(), "pgsqlms")
 	add(newPostgres(), "postgres")
 	add(newLdirectord(), "ldirectord", ocf, v1)
 	add(newMon(), "mon", v1)

@@ -9,7 +9,7 @@ import (
 // replicaID is the id of a location that keeps a replica from being promoted before it is up to date.
 const replicaID = "not known to be up to date"
 
-// leastCurrentScore is the lowest promotion score by which the built-in pgsqlms, postgres and drbd say that data is current.
+// leastCurrentScore is the lowest promotion score by which the built-in postgres and drbd say that data is current.
 const leastCurrentScore = 2
 
 // withReplicaBans returns the plan that promotes no replica with old data. Unlike other soft bans, these hold
@@ -58,7 +58,7 @@ func (s *scheduler) replicaBans() (bans []softBan) {
 
 // promotesReplica reports whether the plan newly promotes this instance of such an agent.
 func (r *resource) promotesReplica() bool {
-	return r.provider == "quorate" && (r.typ == "pgsqlms" || r.typ == "postgres" || r.typ == "drbd") && !r.is(rUnique) &&
+	return r.provider == "quorate" && (r.typ == "postgres" || r.typ == "drbd") && !r.is(rUnique) &&
 		r.next == rolePromoted && (r.role != rolePromoted || !slices.Contains(r.running, r.assigned))
 }
 

@@ -15,7 +15,7 @@ func TestPreferenceWaitsForACurrentReplica(t *testing.T) {
 		both    = serving + " n2:db=started"
 		moves   = "a_start_0 on n2, a_stop_0 on n1, db_demote_0 on n1, db_promote_0 on n2"
 	)
-	for _, agent := range []string{"pgsqlms", "drbd"} {
+	for _, agent := range []string{"postgres", "drbd"} {
 		for _, m := range []manual{
 			{says: "a node returns with its old score", nodes: "n1[master-db=1001] n2[master-db=1001]", constraints: move, history: serving, want: "db_start_0 on n2"},
 			{says: "it does not replicate", nodes: "n1[master-db=1001] n2[master-db=-1000]", constraints: move, history: both},

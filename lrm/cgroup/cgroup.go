@@ -155,6 +155,14 @@ func (g Group) Remove() {
 	_ = unix.Rmdir(string(g)) // the kernel refuses one that is in use
 }
 
+// Add moves a process into the group, unless it has ended.
+func (g Group) Add(pid int) error {
+	if err := g.write("cgroup.procs", strconv.Itoa(pid)); !errors.Is(err, unix.ESRCH) {
+		return err
+	}
+	return nil
+}
+
 // MoveTo moves all processes to another group, which it makes if necessary, and removes this one.
 func (g Group) MoveTo(target Group) (err error) {
 	defer g.Remove()
@@ -166,7 +174,7 @@ func (g Group) MoveTo(target Group) (err error) {
 		}
 		err = os.MkdirAll(string(target), 0o755)
 		for _, pid := range pids {
-			if failure := target.write("cgroup.procs", strconv.Itoa(pid)); failure != nil && !errors.Is(failure, unix.ESRCH) {
+			if failure := target.Add(pid); failure != nil {
 				err = failure
 			}
 		}

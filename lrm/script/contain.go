@@ -102,7 +102,7 @@ func (d *Driver) Force(ctx context.Context, op *lrmcore.Op) {
 
 // withProcesses are the built-in agents, and the scripts of the same names, that start a
 // daemon. The others only change settings of the kernel or files.
-var withProcesses = []string{"anything", "apache", "httpd", "ldirectord", "mon", "mysql", "pgsqlms", "postgres"}
+var withProcesses = []string{"anything", "apache", "httpd", "ldirectord", "mon", "mysql", "postgres"}
 
 // MayHaveProcesses reports whether an agent may start a daemon.
 func MayHaveProcesses(op *lrmcore.Op) bool {

@@ -159,7 +159,11 @@ func candidate(path string, hasState bool, log *slog.Logger) (*cib.Element, erro
 		return nil, nil
 	case err != nil:
 		return nil, err
-	case !st.Edited && !st.NoDigest:
+	}
+	if err := configcheck.RefuseRemovedAgent(st.Root); err != nil {
+		return nil, fmt.Errorf("%s: %w\nInstall 0.3.0 on this node again and start it, also if the other nodes have taken this step", path, err)
+	}
+	if !st.Edited && !st.NoDigest {
 		return nil, nil
 	}
 	for _, w := range st.Warnings {

@@ -50,6 +50,5 @@ var (
 	LoginFails       = OwnDiskStale.variant(Kind{level: Degraded, mild: Warning})
 	RecoveryFailed   = OwnDiskStale.variant(Kind{level: Warning})
 	CommitsAtRisk    = serviceFault.variant(Kind{cause: TooFewStandbys, meaning: "after a loss, commits would hang or could be lost"})
-	WouldNotFollow   = serviceFault.variant(Kind{cause: AdmitsNoPeers, level: Warning, meaning: "standbys would not follow a new primary"})
 	WALPilesUp       = serviceFault.variant(Kind{cause: "wal-piles-up", level: Warning, summary: "its WAL piles up"})
 )

@@ -30,10 +30,10 @@ address, and standbys that stream from it. The NAME of the database may be left 
 while the cluster has only one.`,
 		Args: cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
-			return exitcode.Errorf(exitcode.Usage, "postgres: no command: one of add, status, switchover, restart, set, rebuild, remove; see quorate postgres --help")
+			return exitcode.Errorf(exitcode.Usage, "postgres: no command: one of add, adopt, status, switchover, restart, set, rebuild, remove; see quorate postgres --help")
 		},
 	}
-	c.AddCommand(newPostgresAdd(env), newPostgresStatus(env), newSwitchover(env), newPostgresRestart(env), newPostgresSet(env), newRebuild(env), newPostgresRemove(env))
+	c.AddCommand(newPostgresAdd(env), newPostgresAdopt(env), newPostgresStatus(env), newSwitchover(env), newPostgresRestart(env), newPostgresSet(env), newRebuild(env), newPostgresRemove(env))
 	return c
 }
 
@@ -74,6 +74,10 @@ func lacking(root, other *cib.Element) []string {
 // checkDatabases is [operate.Cluster.Check], with the objections to new addresses.
 func checkDatabases(ctx context.Context, r *runner.Runner, live, want *cib.Element) ([]string, error) {
 	objections, err := databases(r).Check(ctx, live, want)
+	return append(objections, databaseAddressObjections(ctx, live, want)...), err
+}
+
+func databaseAddressObjections(ctx context.Context, live, want *cib.Element) (objections []string) {
 	for _, name := range operate.Changed(live, want) {
 		spec, _ := definition.Read(want, name) // Check has judged it
 		for id, a := range map[string]definition.Address{definition.AddressID(name): spec.Address, definition.ReadAddressID(name): spec.ReadAddress} {
@@ -85,7 +89,7 @@ func checkDatabases(ctx context.Context, r *runner.Runner, live, want *cib.Eleme
 		}
 		objections = append(objections, addressObjections(ctx, live, want, definition.Servers(want, spec), "check the address")...)
 	}
-	return objections, err
+	return objections
 }
 
 // awaitDatabases waits for those that a stored proposal adds or changes, and prints the outcome.

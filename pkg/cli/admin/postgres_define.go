@@ -26,11 +26,11 @@ import (
 )
 
 // bindWords adds the flags of the words of a definition, all or those that can change.
-func bindWords(f *pflag.FlagSet, all bool) {
+func bindWords(f *pflag.FlagSet, all bool, except ...string) {
 	f.SortFlags = false
 	for _, w := range definition.Words {
 		switch {
-		case w.Fixed && !all:
+		case w.Fixed && !all || slices.Contains(except, w.Name):
 		case w.List:
 			f.StringSlice(w.Name, nil, w.Help)
 		default:
@@ -159,7 +159,7 @@ func differingFlags(a, b definition.Spec) (flags []string) {
 }
 
 func printHowToConnect(w io.Writer, d *overview.Database) {
-	port, clients := "", cmp.Or(strings.Join(d.Allow, ", "), "the subnet of "+d.Address.IP)
+	port, clients := "", d.Clients()
 	if d.Port != definition.DefaultPort {
 		port = fmt.Sprint(" -p ", d.Port)
 	}
@@ -213,9 +213,9 @@ with the new settings. The servers then reload, and set says what needs a restar
 
 // printOutcome tells which servers have a changed definition in force.
 func printOutcome(w io.Writer, d *overview.Database) {
-	var loaded, later, pending []string
+	var loaded, later []string
 	for _, s := range d.Servers {
-		if pending = append(pending, s.PendingRestart...); s.Status.Started.IsZero() {
+		if s.Status.Started.IsZero() {
 			later = append(later, s.Node)
 		} else {
 			loaded = append(loaded, s.Node)
@@ -226,6 +226,14 @@ func printOutcome(w io.Writer, d *overview.Database) {
 	}
 	if len(later) > 0 {
 		fmt.Fprintf(w, "No server runs on %s; it applies there at the next start.\n", strings.Join(later, ", "))
+	}
+	printPending(w, d)
+}
+
+func printPending(w io.Writer, d *overview.Database) {
+	var pending []string
+	for _, s := range d.Servers {
+		pending = append(pending, s.PendingRestart...)
 	}
 	if slices.Sort(pending); len(pending) > 0 {
 		fmt.Fprintf(w, "Pending a restart: %s. Run: quorate postgres restart %s --pending\n", strings.Join(slices.Compact(pending), ", "), d.Name)

@@ -99,7 +99,7 @@ func printDatabase(out io.Writer, d *overview.Database) {
 }
 
 func printDetails(w io.Writer, d *overview.Database) {
-	fmt.Fprintf(w, "Data: %s. Clients: %s.\n", d.Data, cmp.Or(strings.Join(d.Allow, ", "), "the subnet of the address"))
+	fmt.Fprintf(w, "Data: %s. Clients: %s.\n", d.Data, d.Clients())
 	for _, name := range slices.Sorted(maps.Keys(d.Settings)) {
 		fmt.Fprint(w, "Setting: ", definition.Line(name, d.Settings[name]))
 	}

@@ -32,6 +32,8 @@ const (
 	SetTimers    Action = "set-timers"
 	// SurveyPostgres without a Survey only shows that a member is not too old for a database.
 	SurveyPostgres Action = "survey-postgres"
+	// TakePostgres makes the cluster the only one to start and stop the server of the Survey's definition.
+	TakePostgres Action = "take-postgres"
 )
 
 // Actions of the local daemon only.
@@ -53,7 +55,7 @@ type Request struct {
 	Timers Timers `json:"timers,omitempty"`
 	// Alert is for TestAlert.
 	Alert string `json:"alert,omitempty"`
-	// Survey is for SurveyPostgres.
+	// Survey is for SurveyPostgres and TakePostgres.
 	Survey *Survey `json:"survey,omitempty"`
 	// Gone is for Recover.
 	Gone []string `json:"gone,omitempty"`

@@ -1,6 +1,9 @@
 package adminapi
 
-import "github.com/quorate/quorate/pkg/postgres/definition"
+import (
+	"github.com/quorate/quorate/pkg/postgres"
+	"github.com/quorate/quorate/pkg/postgres/definition"
+)
 
 // Survey asks a node whether it could run a server of a database. It changes nothing there.
 type Survey struct {
@@ -11,6 +14,8 @@ type Survey struct {
 	Directory bool `json:"directory,omitempty"`
 	Port      bool `json:"port,omitempty"`
 	Settings  bool `json:"settings,omitempty"`
+	// Existing asks only for what is in the data directory, which the node looks for if Spec names none.
+	Existing bool `json:"existing,omitempty"`
 }
 
 // Surveyed answers a [Survey].
@@ -20,5 +25,23 @@ type Surveyed struct {
 	// Problems are sentences with their remedies.
 	Problems []string `json:"problems,omitempty"`
 	// Rejected is why a scratch server does not work with settings that are valid.
-	Rejected string `json:"rejected,omitempty"`
+	Rejected string    `json:"rejected,omitempty"`
+	Existing *Existing `json:"existing,omitempty"`
+}
+
+// Existing is a data directory that may be adopted.
+type Existing struct {
+	// Spec is the part of a definition that keeps its server as it is.
+	Spec definition.Spec `json:"spec"`
+	// State is empty, stopped, standby or primary.
+	State  postgres.State `json:"state"`
+	System string         `json:"system,omitempty"`
+	// Writable means that it has no standby.signal.
+	Writable bool `json:"writable,omitempty"`
+	// Packaged is the version and name by which Debian's tools know it.
+	Packaged string `json:"packaged,omitempty"`
+	// Streaming, its primary_slot_name and its databases are known only while it runs.
+	Streaming bool     `json:"streaming,omitempty"`
+	Slot      string   `json:"slot,omitempty"`
+	Databases []string `json:"databases,omitempty"`
 }

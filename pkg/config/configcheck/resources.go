@@ -148,6 +148,10 @@ type loaded struct {
 
 // agent returns the metadata for a resource, or nil if there is none.
 func (c *checker) agent(ctx context.Context, e *cib.Element, name agentmeta.Name) *agentmeta.Agent {
+	if hasRemovedAgent(e) {
+		c.add(diag.Error, e, e, "%s has been removed; use quorate postgres add or quorate postgres adopt, or else PAF's own ocf:heartbeat:pgsqlms", name)
+		return nil
+	}
 	if c.catalog == nil || name.String() == "ocf:pacemaker:remote" {
 		return nil
 	}

@@ -20,37 +20,6 @@ func thirdStandby(agent string) *check {
 	return c
 }
 
-func TestStandbyThatWouldNotFollow(t *testing.T) {
-	for _, x := range []struct {
-		state postgresState
-		says  string
-	}{
-		{postgresState{Target: "10.0.0.1"}, "names 10.0.0.1"},
-		{postgresState{Target: "N1"}, "names N1"},
-		{postgresState{Target: "n1.example.org"}, "names n1.example.org"},
-		{postgresState{Target: "10.0.0.20"}, ""}, // floats
-		{postgresState{Target: "10.0.0.2"}, ""},  // a proxy on this node
-		{postgresState{Target: "10.0.0.99"}, ""},
-		{postgresState{Target: "n1-vip"}, ""},
-		{postgresState{Target: "localhost"}, ""},
-		{postgresState{}, ""},
-		{postgresState{OwnSlot: "n2"}, "no replication slot n3"},
-		{postgresState{OwnSlot: "for_n2", Slots: []string{"for_n1", "for_n2"}}, "no replication slot for_n3"},
-		{postgresState{OwnSlot: "for_n2", Slots: []string{"for_n3"}}, ""},
-		{postgresState{OwnSlot: "second"}, "fewer replication slots"},
-		{postgresState{OwnSlot: "second", Slots: []string{"third"}}, ""},
-	} {
-		c, pair, rewritten := thirdStandby("pgsqlms"), thirdStandby("pgsqlms"), thirdStandby("pgsql")
-		pair.copies = 2
-		for _, c := range []*check{c, pair, rewritten} {
-			c.judgeFollowing(x.state)
-		}
-		if (len(c.Found) == 0) != (x.says == "") || !strings.Contains(fmt.Sprint(c.Found), x.says) || len(pair.Found)+len(rewritten.Found) > 0 {
-			t.Errorf("%s%s: want %q, got %v, %v, %v", x.state.Target, x.state.OwnSlot, x.says, c.Found, pair.Found, rewritten.Found)
-		}
-	}
-}
-
 const failedRecovery = `2026-01-01 00:00:00.000 UTC [71] FATAL:  directory "/srv/ts" does not exist
 2026-01-01 00:00:00.000 UTC [71] HINT:  Create this directory for the tablespace before restarting the server.
 2026-01-01 00:00:00.001 UTC [72] FATAL:  invalid connection string syntax: missing "=" after "hunter2"

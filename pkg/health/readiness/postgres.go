@@ -33,8 +33,6 @@ const postgresQuery = `select json_build_object(
 'Host', substring(current_setting('primary_conninfo', true) from '(?:^|\s)host(?:addr)?\s*=\s*''?([\w.:-]+)''?(?:\s|$)'),
 'Target', substring(current_setting('primary_conninfo', true) from case when current_setting('primary_conninfo', true) ~ '(^|\s)hostaddr\s*='
   then '(?:^|\s)hostaddr' else '(?:^|\s)host' end || '\s*=\s*''?([\w.:-]+)''?(?:\s|$)'),
-'OwnSlot', current_setting('primary_slot_name', true),
-'Slots', (select json_agg(slot_name) from pg_replication_slots where slot_type = 'physical'),
 'Signals', current_setting('server_version_num')::int >= 120000,
 'PassFile', substring(current_setting('primary_conninfo', true) from '(?:^|\s)passfile\s*=\s*''?(/[\w./-]+)''?(?:\s|$)'),
 'HasPassword', current_setting('primary_conninfo', true) ~ '(^|\s)(password|service)\s*=',
@@ -56,7 +54,6 @@ const postgresQuery = `select json_build_object(
 'SyncNames', case when current_setting('synchronous_commit') not in ('off', 'local') then current_setting('synchronous_standby_names') end,
 'Synchronous', (select count(*) from pg_stat_replication where sync_state in ('sync', 'quorum')),
 'Eligible', (select count(*) from pg_stat_replication where sync_state <> 'async'),
-'Acknowledgers', (select json_agg(distinct application_name) from pg_stat_replication where sync_state <> 'async'),
 'Port', substring(current_setting('primary_conninfo', true) from '(?:^|\s)port\s*=\s*''?(\d+)'),
 'Waits', exists(select from pg_stat_activity where wait_event = 'SyncRep' and query_start < now() - interval '30 s'),
 'Unarchived', (select last_failed_wal from pg_stat_archiver
@@ -73,8 +70,6 @@ type postgresState struct {
 	Standby, Paused, Streams bool
 	// Delayed: it is meant to lag. Ships: it is meant to read an archive only.
 	Delayed, Ships bool
-	// Acknowledgers are the clients of replication whose word can complete a commit.
-	Acknowledgers []string
 	// Sender is the host that it streams from, as User.
 	Sender, User string
 	// Host and PassFile are those of primary_conninfo, and HasPassword tells that it needs no such file.
@@ -115,9 +110,6 @@ type postgresState struct {
 	Programs, Data string
 	// Target is the host that primary_conninfo leads to, or "" if it lists several.
 	Target string
-	// OwnSlot is primary_slot_name, and Slots are the physical slots that this server has.
-	OwnSlot string
-	Slots   []string
 	// Signals: it is of a version that has standby.signal.
 	Signals bool
 }
@@ -183,7 +175,6 @@ func (c *check) judgePostgres(s postgresState) {
 		c.judgeStandby(s)
 		c.judgePromotion(s)
 		c.needStandbySignal(s)
-		c.judgeFollowing(s)
 	case !s.Standby && (c.role.promoted || !c.role.promotable):
 		c.judgePrimary(s)
 		if c.role.promoted {
@@ -246,7 +237,6 @@ func (c *check) judgePrimary(s postgresState) {
 		c.problem(finding.CommitsAtRisk, "bring back or add a standby, or wait for fewer",
 			"if a standby is lost, commits hang: synchronous_standby_names = '%s' needs %d of those standbys, and no more replicate", s.SyncNames, need)
 	}
-	c.judgeAcknowledgers(s)
 	if s.Full {
 		c.problem(finding.ServiceHangs, "end idle or stuck sessions, or raise max_connections", "it refuses new clients, because all of max_connections are in use or reserved")
 	}

@@ -78,23 +78,6 @@ func (c *check) excuseStandbys(s postgresState) {
 	}
 }
 
-// judgeAcknowledgers looks for clients outside the cluster that could hold the only copy of a commit.
-// One that the setting names is intended. Only under pgsqlms is every standby named after its node.
-func (c *check) judgeAcknowledgers(s postgresState) {
-	need, names := syncStandbys(s.SyncNames)
-	outside := slices.DeleteFunc(slices.Clone(s.Acknowledgers), c.isNodeName)
-	if c.op.Type == "pgsqlms" && slices.Contains(names, "*") && len(outside) >= need && c.lasts("outsiders") {
-		c.problem(finding.CommitsAtRisk, "replace the * in synchronous_standby_names with the names of the nodes, and reload; a standby's application_name must be its node's name",
-			"a failover could lose commits: %s acknowledges them, and is no node of the cluster", outside[0])
-	}
-	for _, node := range c.role.maintained {
-		if c.op.Type == "pgsqlms" && need == 1 && len(s.Acknowledgers) > 1 && slices.Contains(s.Acknowledgers, node) {
-			c.problem(finding.CommitsAtRisk, "end its maintenance",
-				"a failover would wait, or could lose commits: %s acknowledges them, and in maintenance it takes no part in the election", node)
-		}
-	}
-}
-
 // isNodeName ignores case, as PostgreSQL does in the names of standbys.
 func (c *check) isNodeName(name string) bool {
 	for node := range c.nodes {

@@ -75,23 +75,3 @@ func TestStandbyListensOnTheFloatingAddress(t *testing.T) {
 		}
 	}
 }
-
-func TestDelayedStandbyThatCommitsWouldWaitFor(t *testing.T) {
-	for copies, findings := range map[int]int{3: 1, 4: 0} {
-		c := thirdStandby("pgsqlms")
-		c.copies = copies
-		if c.judgeFollowing(postgresState{Standby: true, Delayed: true, SyncNames: "*"}); len(c.Found) != findings {
-			t.Errorf("of %d: %v", copies, c.Found)
-		}
-	}
-}
-
-func TestAcknowledgerInMaintenance(t *testing.T) {
-	for maintained, want := range map[string]int{"a": 1, "b": 0} {
-		c := onNodeB()
-		c.op.Type, c.role.maintained = "pgsqlms", []string{maintained}
-		if c.judgeAcknowledgers(postgresState{SyncNames: "ANY 1 (*)", Acknowledgers: []string{"a", "db-c"}}); len(c.Found) != want {
-			t.Errorf("%s: %v", maintained, c.Found)
-		}
-	}
-}

@@ -32,8 +32,6 @@ type role struct {
 	runs, promotable, promoted bool
 	// primaries are the nodes on which it is promoted and well.
 	primaries []string
-	// maintained are the nodes in maintenance on which it runs.
-	maintained []string
 }
 
 func roleOf(node pengine.Node, instances []pengine.Resource) (r role) {
@@ -45,9 +43,6 @@ func roleOf(node pengine.Node, instances []pengine.Resource) (r role) {
 			}
 			if n.Name() == node.Name() {
 				r.runs, r.promoted = true, x.Promoted()
-			}
-			if n.Maintenance() {
-				r.maintained = append(r.maintained, n.Name())
 			}
 			if x.Promoted() {
 				r.primaries = append(r.primaries, n.Name())

@@ -11,8 +11,6 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/quorate/quorate/pkg/sys/atomicfile"
 )
 
 // Progress counts the bytes of a rewind or a copy.
@@ -69,7 +67,7 @@ func (d *Dir) Create(ctx context.Context) error {
 		if err := d.refuseUsed(); err != nil {
 			return err
 		}
-		return d.replace(l, "")
+		return d.replace(l, configuration{})
 	})
 }
 
@@ -134,7 +132,7 @@ func (d *Dir) Copy(ctx context.Context, src Source, progress func(Progress)) (Ou
 	if err := d.checkRoom("a copy", need); err != nil {
 		return Outcome{}, err
 	}
-	settings, err := p.outsideSettings(ctx)
+	outside, err := p.configuration(ctx, d)
 	if err == nil {
 		err = p.holdWAL(ctx, src.Self)
 	}
@@ -150,7 +148,7 @@ func (d *Dir) Copy(ctx context.Context, src Source, progress func(Progress)) (Ou
 	before := d.KeptAside()
 	err = d.refuseRunning()
 	if err == nil {
-		err = d.AsOwner(func() error { return d.replace(l, settings) })
+		err = d.AsOwner(func() error { return d.replace(l, outside) })
 	}
 	return Outcome{Copied: err == nil, Kept: d.keptSince(before)}, err
 }
@@ -163,8 +161,7 @@ func (d *Dir) keptSince(before []string) []string {
 const localAccess = "local all all peer\n"
 
 // replace sets any data aside and puts the unfinished data in its place. It runs as the owner.
-// The settings become postgresql.conf if neither has that file.
-func (d *Dir) replace(l layout, settings string) error {
+func (d *Dir) replace(l layout, outside configuration) error {
 	old := l.freshName(keptData)
 	out, err1 := d.vacate(l, old)
 	if len(l.entries) > 0 {
@@ -172,7 +169,7 @@ func (d *Dir) replace(l layout, settings string) error {
 		out = append(out, step{Path: side(l.data, old, "postgresql.conf"), Text: "listen_addresses = ''\nport = 5499\n"},
 			step{Path: side(l.data, old, "pg_hba.conf"), Text: localAccess})
 	}
-	err2 := completeFiles(side(l.data, unfinished), settings)
+	err2 := outside.complete(side(l.data, unfinished))
 	files, err3 := moves(side(l.data, unfinished), l.data, func(name string) bool {
 		return !isData(name) && notOurs(name) && !slices.Contains([]string{"log", "pg_log", "recovery.signal"}, name)
 	})
@@ -186,48 +183,6 @@ func (d *Dir) replace(l layout, settings string) error {
 		}
 	}
 	return d.commit(l, slices.Concat(out, files, in))
-}
-
-// completeFiles makes the source's configuration fit for a node that has none.
-func completeFiles(dir, settings string) error {
-	for name, text := range map[string]string{"postgresql.conf": settings, "pg_hba.conf": localAccess, "pg_ident.conf": ""} {
-		if file := filepath.Join(dir, name); !exists(file) {
-			if err := atomicfile.Durable(file, []byte(text), 0o600); err != nil {
-				return err
-			}
-		}
-	}
-	file := filepath.Join(dir, "postgresql.auto.conf")
-	text, err := os.ReadFile(file)
-	if err != nil {
-		return nil // there is none
-	}
-	lines := slices.DeleteFunc(slices.Collect(strings.Lines(string(text))), func(line string) bool {
-		name, _, _ := strings.Cut(line, "=")
-		return isOfOneNode(strings.TrimSpace(name))
-	})
-	return atomicfile.Durable(file, []byte(strings.Join(lines, "")), 0o600)
-}
-
-// isOfOneNode reports whether a setting names a server's upstream, standbys, files or addresses.
-func isOfOneNode(setting string) bool {
-	return strings.HasPrefix(setting, "recovery_target") || slices.Contains([]string{"primary_conninfo", "primary_slot_name", "synchronous_standby_names",
-		"data_directory", "hba_file", "ident_file", "external_pid_file", "stats_temp_directory", "listen_addresses", "port", "cluster_name"}, setting)
-}
-
-// outsideSettings returns the primary's configuration files as one. A copy lacks them if they are in /etc, as Debian's are.
-func (p *primary) outsideSettings(ctx context.Context) (string, error) {
-	type setting struct{ name, value string }
-	all, err := rows(ctx, p, `select lower(name), setting from pg_show_all_file_settings()
-		where name is not null and setting is not null and sourcefile !~ '/(quorate[^/]*|postgresql\.auto\.conf)$' order by seqno`,
-		func(s *setting) []any { return []any{&s.name, &s.value} })
-	text := "# The settings of the server that this one was first copied from.\n"
-	for _, s := range all {
-		if !isOfOneNode(s.name) {
-			text += s.name + " = " + strings.ReplaceAll(quote(s.value), "\n", `\n`) + "\n"
-		}
-	}
-	return text, err
 }
 
 type tablespace struct{ oid, location string }

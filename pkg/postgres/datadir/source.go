@@ -207,7 +207,7 @@ func EnsureRole(ctx context.Context, db *sql.DB, password string) error {
 			else grant execute on function pg_start_backup(text, boolean, boolean) to `+Role+`; end if;
 		end $$;
 		alter role `+Role+` login replication password '`+verifier+`';
-		grant pg_monitor to `+Role+`;
+		grant pg_monitor, pg_read_server_files to `+Role+`;
 		grant connect on database postgres to `+Role+`;
 		grant execute on function pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean), pg_read_binary_file(text),
 			pg_read_binary_file(text, bigint, bigint, boolean), pg_show_all_file_settings() to `+Role)

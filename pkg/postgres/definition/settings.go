@@ -24,6 +24,11 @@ var owned = []struct{ names, reason string }{
 	{"include include_dir include_if_exists", "it is no setting; write it into each server's postgresql.conf"},
 }
 
+// Owned reports whether a setting cannot be shared, whatever its value.
+func Owned(name string) bool {
+	return slices.ContainsFunc(owned, func(o struct{ names, reason string }) bool { return slices.Contains(strings.Fields(o.names), name) })
+}
+
 // CheckSetting refuses a shared setting that would break the cluster's promises. Only PostgreSQL knows whether it is valid.
 func CheckSetting(name, value string, durability postgres.Durability) error {
 	if !isWord(name, "_.") || name != strings.ToLower(name) {

@@ -80,8 +80,26 @@ func (a Address) String() string {
 	return netip.PrefixFrom(a.IP, a.Bits).String()
 }
 
-// ParseNetwork reads a network, or one address.
+// NoClients is the network "none", which has no client. With it, only the administrator's rules in pg_hba.conf admit any.
+var NoClients = netip.PrefixFrom(netip.IPv4Unspecified(), 32)
+
+// Networks returns Allow in words.
+func (s Spec) Networks() (words []string) {
+	for _, network := range s.Allow {
+		if network == NoClients {
+			words = append(words, "none")
+		} else {
+			words = append(words, network.String())
+		}
+	}
+	return words
+}
+
+// ParseNetwork reads a network, one address, or "none".
 func ParseNetwork(text string) (netip.Prefix, error) {
+	if text == "none" {
+		return NoClients, nil
+	}
 	if ip, err := netip.ParseAddr(text); err == nil && ip.Zone() == "" {
 		return netip.PrefixFrom(ip, ip.BitLen()), nil
 	}

@@ -21,7 +21,7 @@ type Word struct {
 var Words = []Word{
 	{Name: "address", Help: "the floating `IP` of the primary"},
 	{Name: "read-address", Help: "a floating `IP` that follows a current standby, or else the primary"},
-	{Name: "allow", List: true, Help: "the `NETWORKS` whose clients may log in with passwords (default: the subnet of the address)"},
+	{Name: "allow", List: true, Help: "the `NETWORKS` whose clients may log in with passwords, or none (default: the subnet of the address)"},
 	{Name: "durability", Help: "the `MODE`: sync waits for a standby while there is one, strict always, async never (default: sync)"},
 	{Name: "node", List: true, Help: "the `NODES` that have a server (default: all, also those added later)"},
 	{Name: "port", Fixed: true, Help: "the `PORT` of all servers (default: 5432)"},
@@ -103,13 +103,25 @@ func (s Spec) Get(word string) (values []string) {
 	case word == "version":
 		return []string{strconv.Itoa(s.Version)}
 	case word == "allow":
-		for _, network := range s.Allow {
-			values = append(values, network.String())
-		}
+		return s.Networks()
 	case text != texts(Spec{Name: s.Name, Version: s.Version}.WithDefaults())[word]:
 		return []string{text}
 	}
-	return values
+	return nil
+}
+
+// Within reports whether another definition has all that this one names.
+func (s Spec) Within(other Spec) bool {
+	for name, value := range s.Settings {
+		if other.Settings[name] != value {
+			return false
+		}
+	}
+	blank, filled := Spec{Name: s.Name}, other
+	return !slices.ContainsFunc(Words, func(w Word) bool {
+		named := s.Get(w.Name)
+		return !slices.Equal(named, blank.Get(w.Name)) && (filled.Set(w.Name, named) != nil || !slices.Equal(filled.WithDefaults().Get(w.Name), other.Get(w.Name)))
+	})
 }
 
 // SettingAttribute returns the meta attribute that holds a shared setting.

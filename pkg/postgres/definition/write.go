@@ -86,8 +86,8 @@ func (s Spec) storeIn(primitive *cib.Element) *cib.Element {
 		"port": strconv.Itoa(s.Port), "user": s.User, PasswordParam: secrets.Placeholder}
 	primitive = withParams(primitive, params)
 	meta := map[string]string{metaDurability: string(s.Durability)}
-	for _, network := range s.Allow {
-		meta[metaAllow] = strings.TrimSpace(meta[metaAllow] + " " + network.String())
+	if len(s.Allow) > 0 {
+		meta[metaAllow] = strings.Join(s.Networks(), " ")
 	}
 	for name, value := range s.Settings {
 		meta[metaSetting+name] = value

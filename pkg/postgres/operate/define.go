@@ -55,14 +55,19 @@ func Established(root *cib.Element, name string) []string {
 	return definition.Servers(root, spec)
 }
 
-// AwaitDefinition waits until the definition that a proposal has stored is in force: the servers have loaded it, all but
-// the established ones are the primary or its current standbys, and the addresses are up.
-func (c Cluster) AwaitDefinition(ctx context.Context, p *edit.Proposal, name string, established []string) (*overview.Database, error) {
+// awaitStored waits until this node has a change. The next wait reports an error.
+func (c Cluster) awaitStored(ctx context.Context, p *edit.Proposal) {
 	for begun := time.Now(); time.Since(begun) < c.Timeout; time.Sleep(pollEvery) {
-		if root, err := c.Document(ctx); err != nil || p.Arrived(root, nil, nil) { // the wait below reports an error
+		if root, err := c.Document(ctx); err != nil || p.Arrived(root, nil, nil) {
 			break
 		}
 	}
+}
+
+// AwaitDefinition waits until the definition that a proposal has stored is in force: the servers have loaded it, all but
+// the established ones are the primary or its current standbys, and the addresses are up.
+func (c Cluster) AwaitDefinition(ctx context.Context, p *edit.Proposal, name string, established []string) (*overview.Database, error) {
+	c.awaitStored(ctx, p)
 	busy := time.Now()
 	return c.await(ctx, name, func(l look) (missing []string, err error) {
 		if l.Disabled {

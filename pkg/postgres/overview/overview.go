@@ -5,7 +5,9 @@ import (
 	"cmp"
 	"errors"
 	"maps"
+	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/cib"
@@ -95,9 +97,7 @@ func Of(root *cib.Element, res *pengine.Result, name string) (*Database, error) 
 		Allow: []string{}, Settings: map[string]string{}, Servers: []Server{}, Spec: spec, State: state}
 	d.Isolated = root.Get("have-quorum") == "0"
 	maps.Copy(d.Settings, spec.Settings)
-	for _, network := range spec.Allow {
-		d.Allow = append(d.Allow, network.String())
-	}
+	d.Allow = append(d.Allow, spec.Networks()...)
 	if r := state.Record; r.Candidate == "" && state.Statuses[r.Primary].State == postgres.Primary {
 		d.Primary = r.Primary
 	}
@@ -197,6 +197,14 @@ func (d *Database) Follows(s Server) bool {
 // Current reports whether a standby follows and is in sync, or is left out only because enough others are.
 func (d *Database) Current(s Server) bool {
 	return d.Follows(s) && s.Lag != nil && (d.State.Record.InSync(s.Node) || len(d.State.Record.Standbys) >= 2)
+}
+
+// Clients says who may connect.
+func (d *Database) Clients() string {
+	if slices.Equal(d.Spec.Allow, []netip.Prefix{definition.NoClients}) {
+		return "where pg_hba.conf allows it"
+	}
+	return cmp.Or(strings.Join(d.Allow, ", "), "the subnet of "+d.Address.IP)
 }
 
 // Nodes returns the nodes of the servers.

@@ -56,8 +56,8 @@ const (
 // foreignUpstream stands for one that the supervisor has not set.
 var foreignUpstream = postgres.Upstream{Node: "(other)"}
 
-// configFile returns postgresql.conf. Debian keeps it apart from the data.
-func (i Instance) configFile() string {
+// ConfigFile returns postgresql.conf. Debian keeps it apart from the data.
+func (i Instance) ConfigFile() string {
 	debian, _ := filepath.Glob(fmt.Sprintf("/etc/postgresql/%d/*/postgresql.conf", i.Installation.Version)) // the pattern is valid
 	for _, file := range debian {
 		if text, err := i.read(file); err == nil && filepath.Clean(parseSettings(text)["data_directory"]) == i.Path {
@@ -68,7 +68,7 @@ func (i Instance) configFile() string {
 }
 
 func (i Instance) arguments() []string {
-	return []string{"-D", i.Path, "-c", "config_file=" + i.configFile()}
+	return []string{"-D", i.Path, "-c", "config_file=" + i.ConfigFile()}
 }
 
 // configured returns what a start would make of a setting. It fails if the files have a mistake.
@@ -83,7 +83,7 @@ func (i Instance) configured(ctx context.Context, name string) (string, error) {
 }
 
 func (i Instance) readOwn() (o own, found bool) {
-	text, _ := i.read(filepath.Join(filepath.Dir(i.configFile()), generatedName)) // an adopted server has none
+	text, _ := i.read(filepath.Join(filepath.Dir(i.ConfigFile()), generatedName)) // an adopted server has none
 	v := parseSettings(text)
 	o = own{conninfo: v["primary_conninfo"], slot: v["primary_slot_name"]}
 	o.sync, o.known = v["synchronous_standby_names"]
@@ -123,13 +123,16 @@ func (s *Server) settings() (all, binding map[string]string) {
 
 func (s *Server) accessRules() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "local all \"%s\" peer\n", s.User)
+	clients := slices.DeleteFunc(slices.Clone(s.shared.Clients), func(network netip.Prefix) bool { return network == definition.NoClients })
+	if len(clients) > 0 || len(s.shared.Clients) == 0 { // otherwise the administrator's rules decide about local logins too
+		fmt.Fprintf(&b, "local all \"%s\" peer\n", s.User)
+	}
 	for _, peer := range s.shared.Peers {
 		host := netip.PrefixFrom(peer, peer.BitLen())
 		fmt.Fprintf(&b, "host replication,postgres %s %s scram-sha-256\n", datadir.Role, host)
 	}
 	fmt.Fprintf(&b, "host replication,all %s all reject\n", datadir.Role)
-	for _, network := range s.shared.Clients {
+	for _, network := range clients {
 		fmt.Fprintf(&b, "host all all %s scram-sha-256\n", network)
 	}
 	return b.String()
@@ -180,7 +183,7 @@ func (s *Server) write(ctx context.Context) (changed bool, err error) {
 			return err
 		})
 	}
-	main := s.configFile()
+	main := s.ConfigFile()
 	if err := edit(filepath.Join(filepath.Dir(main), generatedName), func(string) string { return body + definition.Line(stampSetting, s.files.stamp) }); err != nil {
 		return changed, err
 	}

@@ -288,7 +288,7 @@ func TestElection(t *testing.T) {
 		t.Errorf("a restart with a mistake: %v", err)
 	}
 	behind.follow(ahead)
-	if text, _ := behind.read(behind.configFile()); !strings.Contains(text, disabledPrefix+"work_mme = 1") || len(behind.Unknown()) != 1 {
+	if text, _ := behind.read(behind.ConfigFile()); !strings.Contains(text, disabledPrefix+"work_mme = 1") || len(behind.Unknown()) != 1 {
 		t.Errorf("the mistakes were not set aside; the unknown settings are %q", behind.Unknown())
 	}
 	behind.reaches("as far as the other", func(o Observation) bool { return o.Position == detached })

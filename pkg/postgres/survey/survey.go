@@ -27,6 +27,12 @@ func Run(ctx context.Context, q adminapi.Survey) *adminapi.Surveyed {
 			found.Problems = append(found.Problems, err.Error())
 		}
 	}
+	if q.Existing {
+		var err error
+		found.Existing, err = existing(ctx, q.Spec)
+		note(err)
+		return found
+	}
 	installation, err := datadir.Find(q.Spec.Version, q.Spec.Bindir)
 	if note(err); err != nil {
 		return found
@@ -41,7 +47,7 @@ func Run(ctx context.Context, q adminapi.Survey) *adminapi.Surveyed {
 		note(unused(dir.Path))
 	}
 	if q.Port {
-		note(portFree(ctx, s.Port))
+		note(portFree(ctx, s.Port, s.Data))
 	}
 	if q.Settings && len(found.Problems) == 0 {
 		found.Rejected, err = try(ctx, dir, s)
@@ -70,12 +76,12 @@ func unused(path string) error {
 	return nil
 }
 
-func portFree(ctx context.Context, port int) error {
+func portFree(ctx context.Context, port int, data string) error {
 	var listing string
 	if program, err := exec.LookPath("pg_lsclusters"); err == nil {
 		listing, _, _ = realtime.Output(exec.CommandContext(ctx, program, "--no-header")) // without it, the holder is named by its process
 	}
-	if err := packagedCluster(listing, port, startsAtBoot); err != nil {
+	if err := packagedCluster(listing, port, data, startsAtBoot); err != nil {
 		return err
 	}
 	if holder := readiness.PortHolder(uint16(port)); holder != "" {
@@ -85,10 +91,10 @@ func portFree(ctx context.Context, port int) error {
 }
 
 // packagedCluster finds a cluster of Debian's package that has a port, or would take it at boot, in the output of pg_lsclusters.
-func packagedCluster(listing string, port int, startsAtBoot func(version, name string) bool) error {
+func packagedCluster(listing string, port int, data string, startsAtBoot func(version, name string) bool) error {
 	for line := range strings.Lines(listing) {
 		f := strings.Fields(line)
-		if len(f) < 4 || f[2] != strconv.Itoa(port) {
+		if len(f) < 4 || f[2] != strconv.Itoa(port) || slices.Contains(f, data) { // that one is being adopted
 			continue
 		}
 		version, name, holds := f[0], f[1], "holds"

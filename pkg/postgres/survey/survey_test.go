@@ -20,7 +20,7 @@ func TestPackagedCluster(t *testing.T) {
 		boot bool
 		want string
 	}{{5432, true, "pg_dropcluster --stop 15 main"}, {5432, false, ""}, {5433, false, "16/other holds"}, {5434, true, ""}} {
-		err := packagedCluster(listing, x.port, func(string, string) bool { return x.boot })
+		err := packagedCluster(listing, x.port, "/srv/db", func(string, string) bool { return x.boot })
 		if (err == nil) != (x.want == "") || err != nil && !strings.Contains(err.Error(), x.want) {
 			t.Errorf("%+v: %v", x, err)
 		}
@@ -42,7 +42,7 @@ func TestDirectoryAndPort(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	if err := portFree(t.Context(), l.Addr().(*net.TCPAddr).Port); err == nil || !strings.Contains(err.Error(), "survey.test") {
+	if err := portFree(t.Context(), l.Addr().(*net.TCPAddr).Port, "/srv/db"); err == nil || !strings.Contains(err.Error(), "survey.test") {
 		t.Errorf("a port that is taken: %v", err)
 	}
 }

@@ -57,6 +57,8 @@ if [[ $verb == uninstall ]]; then
 	exit
 fi
 
+[[ -n $destdir ]] || "$(dirname "$0")/preinst" upgrade "" "" "$root/bin/quorate"
+
 stage=$(mktemp -d)
 trap 'rm -rf "$stage"' EXIT
 "$(dirname "$0")/stage.sh" "$4" "$prefix" "$stage" "$stage"

@@ -32,7 +32,7 @@ export PACKAGE_VERSION=${PACKAGE_VERSION:-$version}
 stage() {
 	local core=$work/$1/quorate.root/usr compat=$work/$1/quorate-compat.root/usr c p doc
 	"$here/stage.sh" "$bin" /usr "$core" "$compat"
-	cp "$here"/{postinst,prerm,postrm} "$work/$1"
+	cp "$here"/{preinst,postinst,prerm,postrm} "$work/$1"
 	install -D -m 0644 "$here/sysusers.conf" "$core/lib/sysusers.d/quorate.conf"
 	sed -i 's,/usr/etc/,/etc/,; s,/usr/var/,/var/,' "$core/share/doc/quorate/examples/heartbeat.init"
 	chmod 0644 "$core/share/doc/quorate/examples/authkeys"

@@ -21,6 +21,7 @@ contents:
   - {dst: /etc/ha.d/resource.d, type: dir}
   - {dst: /var/lib/heartbeat, type: dir}
 scripts:
+  preinstall: preinst
   postinstall: postinst
   preremove: prerm
   postremove: postrm

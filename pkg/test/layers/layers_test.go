@@ -20,7 +20,7 @@ var layers = []struct{ name, packages string }{
 	{"formats and drivers", "cib lrm/cgroup lrm/complaint pkg/auth/mask pkg/auth/secrets pkg/config/diag pkg/config/hacf pkg/config/haresources pkg/config/options pkg/fencing pkg/lvs/ipvs pkg/postgres pkg/probe pkg/sys/halog"},
 	{"engines", "agents ccm lrm pengine pkg/fencing/devices"},
 	{"node", "pkg/node pkg/daemon/guard pkg/migrate/h2c"},
-	{"subjects", "pkg/alert pkg/auth pkg/client pkg/config pkg/edit pkg/health pkg/lvs pkg/migrate pkg/postgres/operate pkg/postgres/overview pkg/postgres/survey"},
+	{"subjects", "pkg/alert pkg/auth pkg/client pkg/config pkg/edit pkg/health pkg/lvs pkg/migrate pkg/postgres/operate pkg/postgres/overview pkg/postgres/survey pkg/postgres/takeover"},
 	{"services", "pkg/cli pkg/console pkg/daemon pkg/lvs/director pkg/lvs/mon pkg/postgres/supervisor"},
 	{"commands", "pkg/cli/* pkg/migrate/importfile pkg/migrate/pcmkimport"},
 	{"test tools", "pkg/test lrm/cgroup/cgrouptest pengine/oraclefuzz"},

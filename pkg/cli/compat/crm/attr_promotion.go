@@ -7,7 +7,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/compat"
 )
@@ -38,8 +37,5 @@ func (c *call) score(ctx context.Context, instance, lifetime string) error {
 		return compat.Usage("-p/--promotion must be called from an OCF resource agent or with a resource ID specified")
 	}
 	c.name, c.section = "master-"+instance, cmp.Or(c.section, lifetime)
-	if receipt := os.Getenv(agents.ScoreReceipt); receipt != "" {
-		return c.runWithReceipt(ctx, receipt)
-	}
 	return c.run(ctx)
 }

@@ -37,18 +37,3 @@ func (c *call) store(ctx context.Context, name string, op cib.Op) error {
 		time.Sleep(scoreRetry)
 	}
 }
-
-// runWithReceipt answers the query that follows an update with the value that was stored; see agents.ScoreReceipt.
-func (c *call) runWithReceipt(ctx context.Context, file string) error {
-	key := strings.Join([]string{c.section, c.node, c.name, ""}, "\n")
-	last, _ := os.ReadFile(file) // without one, the cluster answers
-	if value, same := strings.CutPrefix(string(last), key); os.Remove(file) == nil && same && c.verb == query {
-		c.t.Printf("%s\n", value)
-		return nil
-	}
-	err := c.run(ctx)
-	if err == nil && c.verb == update {
-		_ = os.WriteFile(file, []byte(key+c.value), 0o600) // the score is stored either way
-	}
-	return err
-}

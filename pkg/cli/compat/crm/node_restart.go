@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/config/configcheck"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
@@ -37,6 +38,20 @@ resources are stopped, unless they are served without quorum.`,
 	return c
 }
 
+// RefuseUpgrade fails if the running daemon has a configuration that this program cannot run.
+func RefuseUpgrade(ctx context.Context, runDir string) error {
+	c, err := client.Dial(runDir)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	root, err := c.Document(ctx)
+	if err != nil {
+		return err
+	}
+	return configcheck.RefuseRemovedAgent(root)
+}
+
 func restart(ctx context.Context, env *cli.Env) error {
 	old, err := client.StatusAt(ctx, env.RunDir)
 	if err != nil {
@@ -44,6 +59,9 @@ func restart(ctx context.Context, env *cli.Env) error {
 	}
 	if old.Observed != nil && old.Observed.Takeover == nil { // every full status has that since 0.3.0
 		return exitcode.Errorf(exitcode.Config, "nothing was restarted: Quorate 0.2.0 or older runs on %s; upgrade the cluster through 0.3.0, or stop it and upgrade all nodes", old.Node)
+	}
+	if err := RefuseUpgrade(ctx, env.RunDir); err != nil {
+		return fmt.Errorf("nothing was restarted: %w", err)
 	}
 	c, err := client.Dial(env.RunDir)
 	if err != nil {

@@ -1,0 +1,87 @@
+package server
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"github.com/quorate/quorate/pkg/postgres/definition"
+)
+
+// Inherit returns the port, settings and clients with which a supervisor changes least about an existing
+// server: what the administrator has set where Quorate has a default, and what an earlier definition has left.
+func (i Instance) Inherit(ctx context.Context) (s definition.Spec, err error) {
+	port, err := i.configured(ctx, "port")
+	if err != nil {
+		return s, err
+	}
+	s.Port, _ = strconv.Atoi(port) // PostgreSQL has checked it
+	hba, err := i.configured(ctx, "hba_file")
+	if err != nil {
+		return s, err
+	}
+	rules, err := i.read(hba)
+	if err != nil {
+		return s, err
+	}
+	s.Allow, s.Settings = clientsIn(rules), map[string]string{}
+
+	values := map[string]string{}
+	i.readSettings(i.ConfigFile(), values)
+	i.readSettings(i.file("postgresql.auto.conf"), values)
+	earlier, _ := i.read(filepath.Join(filepath.Dir(i.ConfigFile()), generatedName)) // only a removed database has it
+	shared := parseSettings(earlier)
+	defaults, _ := New(i).settings()
+	for name, value := range values {
+		standard, replaced := defaults[name]
+		_, wasShared := shared[name]
+		if (replaced || wasShared || name == "wal_level") && value != standard && !definition.Owned(name) && name != "wal_log_hints" && !strings.HasPrefix(name, "quorate.") {
+			s.Settings[name] = value
+		}
+	}
+	return s, nil
+}
+
+// readSettings adds those of a file and of all that it includes. PostgreSQL has found no loop and no mistake in them.
+func (i Instance) readSettings(file string, values map[string]string) {
+	text, _ := i.read(file) // an optional one may be missing
+	for line := range strings.Lines(text) {
+		name, value := parseLine(line)
+		path := value
+		if !filepath.IsAbs(path) {
+			path = filepath.Join(filepath.Dir(file), path)
+		}
+		switch name {
+		case "":
+		case "include", "include_if_exists":
+			i.readSettings(path, values)
+		case "include_dir":
+			files, _ := filepath.Glob(filepath.Join(path, "[^.]*.conf")) // a bad pattern matches nothing
+			for _, f := range files {
+				i.readSettings(f, values)
+			}
+		default:
+			values[name] = value
+		}
+	}
+}
+
+// clientsIn returns the networks that the generated part of pg_hba.conf admits.
+func clientsIn(rules string) (networks []netip.Prefix) {
+	_, generated, _ := strings.Cut(rules, rulesBegin)
+	generated, _, _ = strings.Cut(generated, rulesEnd)
+	for line := range strings.Lines(generated) {
+		var text string
+		_, _ = fmt.Sscanf(line, "host all all %s", &text) // the other lines are for replication
+		if network, err := netip.ParsePrefix(text); err == nil {
+			networks = append(networks, network)
+		}
+	}
+	if len(networks) == 0 {
+		return []netip.Prefix{definition.NoClients}
+	}
+	return networks
+}
