@@ -82,7 +82,7 @@ func newPostgresPair(t *testing.T) *postgresPair {
 	p.says("n1", "n1, n2, n3 (arbiter) online", "quorate", "status")
 	p.ok("n1", "quorate", "fence", "disable")
 	p.step("add the database", func() {
-		p.ok("n1", "quorate", "postgres", "add", "db", "--address", postgresAddress, "--set", "shared_buffers=4MB")
+		p.ok("n1", "quorate", "postgres", "add", "db", "--address", postgresAddress)
 	})
 	state, _ := p.state("n1")
 	p.sql(state.Record.Primary, clients.LedgerSchema)
