@@ -56,7 +56,11 @@ func asPostgres(argv ...string) []string {
 
 // sql runs statements as the superuser of a node's server.
 func (k *cluster) sql(ctx context.Context, node, statements string) (string, error) {
-	return k.Output(ctx, k.patience, node, asPostgres("psql", "-XAt", "-c", statements)...)
+	bindir, err := k.c.bindir() // its psql knows where its server has the socket
+	if err != nil {
+		return "", err
+	}
+	return k.Output(ctx, k.patience, node, asPostgres(filepath.Join(bindir, "psql"), "-XAt", "-c", statements)...)
 }
 
 // addDatabase sets PostgreSQL up as a user does, and prepares it for a ledger.
