@@ -80,6 +80,7 @@ func newPostgresPair(t *testing.T) *postgresPair {
 		p.startDaemon(name)
 	}
 	p.says("n1", "n1, n2, n3 (arbiter) online", "quorate", "status")
+	p.says("n1", "Online: [ n1 n2 ]", "crm_mon", "-1")
 	p.ok("n1", "quorate", "fence", "disable")
 	p.step("add the database", func() {
 		p.ok("n1", "quorate", "postgres", "add", "db", "--address", postgresAddress)
