@@ -209,6 +209,10 @@ func (s *Slots) mirror(now time.Time, local, theirs []slot, wanted map[string]po
 		delete(wanted, l.name)
 		t, _ := named(theirs, l.name)
 		_, wasMirrored := named(s.mirrored, l.name)
+		// A slot cannot go back, so one that was made after a copy or a rewind lacks WAL until its client has passed it.
+		if !l.logical && !strings.HasPrefix(l.name, slotPrefix) && t.restart != 0 && l.restart > t.restart {
+			notCarried = append(notCarried, l.name)
+		}
 		switch {
 		case l.active || l.synced:
 		case l.logical && l.failover && t.failover:

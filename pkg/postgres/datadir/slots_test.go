@@ -128,6 +128,13 @@ func TestSlotThatHoldsRowsIsMadeAnew(t *testing.T) {
 	}
 }
 
+func TestSlotThatIsAheadOfItsClientIsReported(t *testing.T) {
+	_, got := new(Slots).mirror(time.Now(), []slot{{name: "backup", restart: 8}}, []slot{{name: "backup", restart: 5}}, map[string]postgres.LSN{}, 9)
+	if !slices.Equal(got, []string{"backup"}) {
+		t.Error(got)
+	}
+}
+
 func TestSlotNames(t *testing.T) {
 	seen, valid := map[string]bool{}, regexp.MustCompile(`^[a-z0-9_]{1,63}$`)
 	for _, node := range []string{"db1", "DB1", "db-1", "db.1", "db_1", strings.Repeat("a", 70), strings.Repeat("a", 71)} {

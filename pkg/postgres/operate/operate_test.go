@@ -86,6 +86,7 @@ func TestSteps(t *testing.T) {
 	}{
 		"any standby":      {nil, Switchover(""), "from a to b"},
 		"the one in sync":  {bLags, Switchover(""), "from a to c"},
+		"a third standby":  {func(s *site) { s.record.Standbys = []string{"c", "d"} }, Switchover("b"), "from a to b"},
 		"one that is not":  {bLags, Switchover("B"), "refused: b is not in sync"},
 		"one that is down": {func(s *site) { delete(s.statuses, "b") }, Switchover("b"), "refused: b is offline"},
 		"slow replay":      {func(s *site) { s.change("b", func(x *definition.Status) { x.ReplayDelay = time.Minute }) }, Switchover("b"), "refused: 1m0s behind"},

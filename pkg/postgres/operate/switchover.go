@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/cib/register"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/postgres"
 	"github.com/quorate/quorate/pkg/postgres/definition"
@@ -69,7 +70,11 @@ func unfit(root *cib.Element, d *overview.Database, s overview.Server) string {
 	case s.Status.ReplayDelay > mostReplayDelay:
 		return fmt.Sprintf("the replay on %s is %v behind, and writes would stop until it has caught up", s.Node, s.Status.ReplayDelay.Round(time.Second))
 	}
-	return unpromotable(root, d.Name, s.Node)
+	// The primary takes a further standby into the record when it is wanted.
+	record, status := d.State.Record, root.First("status")
+	record.Wanted, record.Standbys = s.Node, append(slices.Clone(record.Standbys), s.Node)
+	wanted := register.Set{d.Name: {Revision: d.State.Revision, Value: definition.EncodeRecord(record)}}.Element()
+	return unpromotable(root.WithReplaced(status, status.WithReplaced(status.First("registers"), wanted)), d.Name, s.Node)
 }
 
 // unpromotable returns why the scheduler would not promote a server that is wanted, as with a constraint, or "".

@@ -325,7 +325,9 @@ func TestPostgresPairWithArbiter(t *testing.T) {
 		d.intact(r.Primary)
 		must(t, d.harness().Crash(r.Primary))
 		must(t, d.harness().Boot(stale))
-		d.reaches(stale, "a standby", func(s definition.State) bool { return s.Statuses[stale].State == postgres.Standby && s.Statuses[stale].Complete })
+		d.reaches(stale, "a standby", func(s definition.State) bool {
+			return s.Statuses[stale].State == postgres.Standby && s.Statuses[stale].Complete
+		})
 		d.becomes(stale, 0, fmt.Sprintln(postgres.Ineligible), "crm_attribute", "-l", "reboot", "-n", "master-db", "-Gq")
 		must(t, d.harness().Boot(r.Primary))
 		if now := d.healed(pair...); now.Primary != r.Primary {

@@ -59,7 +59,7 @@ var faults = []struct {
 	{"demotion", func(_ *world, n *node) { n.promoted = false }},
 	{"switchover", func(w *world, n *node) {
 		w.ask(func(r postgres.Record) postgres.Record {
-			if slices.Contains(r.Standbys, n.name) {
+			if n.name != r.Primary {
 				r.Wanted = n.name
 			}
 			return r
