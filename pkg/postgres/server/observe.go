@@ -48,6 +48,8 @@ type watch struct {
 	session    *session
 	loaded     bool
 	promoting  bool
+	// promoted is when the promotion was begun.
+	promoted time.Time
 	// overdue is when a change of replication should have been loaded; zero if none is waiting.
 	overdue time.Time
 	// startup is the process that replays WAL, and complete the last one that has reached the end of the local WAL.
@@ -125,7 +127,10 @@ func (s *Server) query(ctx context.Context, c *session) (o Observation, err erro
 		if !s.watch.promoting {
 			return o, errRoleChanged
 		}
-		return Observation{Local: postgres.Local{State: postgres.Starting, Writable: true}}, nil
+		if time.Since(s.watch.promoted) > QueryPatience {
+			err = c.endQueries()
+		}
+		return Observation{Local: postgres.Local{State: postgres.Starting, Writable: true}}, err
 	} else if c.standby && !standby {
 		return o, errRoleChanged
 	}

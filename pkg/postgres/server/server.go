@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -180,16 +181,19 @@ func (s *Server) Nudge() { s.signal(s.watch.startup, unix.SIGHUP) }
 // Promote begins to end recovery, which first replays all WAL that the server has.
 func (s *Server) Promote() error {
 	err := s.ask(func(c *session) error { return c.exec("select pg_promote(false)") })
-	s.watch.promoting = true // also if only the answer was lost
-	if refused(err) {
-		s.watch.promoting = false
+	if !refused(err) { // perhaps only the answer was lost
+		s.watch.promoting, s.watch.promoted = true, time.Now()
 	}
 	return err
 }
 
-// EndQueries ends the sessions of clients, whose queries can hold up a standby's replay.
-func (s *Server) EndQueries() error {
-	return s.ask(func(c *session) error {
-		return c.exec("select pg_terminate_backend(pid) from pg_stat_activity where backend_type = 'client backend' and state <> 'idle' and pid <> pg_backend_pid()")
-	})
+// QueryPatience is how long queries may hold up the replay of a standby that is to be promoted.
+const QueryPatience = time.Second
+
+// EndQueries ends the busy sessions of a standby's clients. A promotion does that by itself.
+func (s *Server) EndQueries() error { return s.ask((*session).endQueries) }
+
+func (c *session) endQueries() error {
+	return c.exec(`select pg_terminate_backend(pid) from pg_stat_activity
+		where backend_type = 'client backend' and state <> 'idle' and pid <> pg_backend_pid() and pg_is_in_recovery()`)
 }

@@ -262,7 +262,7 @@ func TestElection(t *testing.T) {
 	ahead.follow(p)
 	ahead.sql("select pg_wal_replay_pause()")
 	ahead.reaches("paused", func(o Observation) bool { return o.Paused })
-	p.sql("create table public.last ()")
+	p.sql("drop table public.ledger; create table public.last ()")
 	end := p.reaches("a primary", func(o Observation) bool { return o.State == postgres.Primary }).Position
 	ahead.reaches("ahead of its replay", func(o Observation) bool {
 		return o.Position.Compare(end) >= 0 && o.Replayed < end.LSN && o.ReplayDelay > 0
@@ -287,6 +287,14 @@ func TestElection(t *testing.T) {
 	if err := behind.CheckRestart(ctx); err == nil || !strings.Contains(err.Error(), "postgresql.conf") {
 		t.Errorf("a restart with a mistake: %v", err)
 	}
+	// This lock holds up the replay of the table's removal.
+	db, err := behind.Connect(ctx)
+	must(t, err)
+	reader, err := db.Conn(ctx)
+	must(t, err)
+	behind.sql("alter system set max_standby_streaming_delay = -1")
+	_, err = reader.ExecContext(ctx, "begin; table public.ledger")
+	must(t, err)
 	behind.follow(ahead)
 	if text, _ := behind.read(behind.ConfigFile()); !strings.Contains(text, disabledPrefix+"work_mme = 1") || len(behind.Unknown()) != 1 {
 		t.Errorf("the mistakes were not set aside; the unknown settings are %q", behind.Unknown())

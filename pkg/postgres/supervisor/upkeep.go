@@ -164,7 +164,7 @@ func (s *supervisor) mirror(ctx context.Context) {
 // keepReplaying helps a standby where PostgreSQL alone would wait.
 func (s *supervisor) keepReplaying() {
 	o, now := s.seen, time.Now()
-	if s.promoted() && o.ReplayDelay > time.Second {
+	if s.promoted() && o.ReplayDelay > server.QueryPatience {
 		_ = s.server.EndQueries() // it is repeated while the delay lasts
 	}
 	// An administrator may mend either server by hand.
