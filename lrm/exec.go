@@ -75,7 +75,7 @@ func (l *LRM) answerWithoutAgent(r *lrmcore.Result) bool {
 	case lrmcore.LevelOf(op) != "" && notNumber != nil:
 		*r = lrmcore.Fail(*r, lrmcore.ErrConfigured, fmt.Sprintf("%s=%q of %s is not a number", lrmcore.CheckLevel, lrmcore.LevelOf(op), op.Resource))
 	case op.Name == lrmcore.Pretended:
-		r.RC, r.Status, r.ExitReason = lrmcore.ErrGeneric, lrmcore.Done, "Simulated failure"
+		r.RC, r.Status, r.ExitReason = lrmcore.ErrGeneric, lrmcore.Done, cmp.Or(op.Params["CRM_meta_reason"], "Simulated failure")
 	case l.answerOwnAddress(r):
 	case op.Name == lrmcore.Incoming:
 		*r, _ = l.gated(*r)

@@ -135,6 +135,8 @@ type Request struct {
 	// Agent is for VerbFail: CLASS:PROVIDER:TYPE, with an empty provider where there is
 	// none.
 	Agent string `json:"agent,omitempty"`
+	// Reason, with VerbFail, says what has really failed.
+	Reason string `json:"reason,omitempty"`
 	// Voter is for VerbVoter.
 	Voter *agree.VoterChange `json:"voter,omitempty"`
 	// Part is for VerbReport.

@@ -42,8 +42,8 @@ type view struct {
 type publication struct {
 	connection          int
 	status, score, rank string
-	// failed is reported after the attributes, so that the recovery goes by them.
-	failed bool
+	// failure is reported after the attributes, so that the recovery goes by them.
+	failure string
 }
 
 const (
@@ -155,8 +155,8 @@ func (d *daemon) send(ctx context.Context, c *client.Client, old, p publication)
 			return err
 		}
 	}
-	if p.failed && !old.failed { // if this is lost, the next monitor reports the failure
-		_, _ = c.Do(ctx, &client.Request{Verb: client.VerbFail, Resource: d.name, Agent: "ocf:quorate:" + definition.AgentType})
+	if p.failure != "" && old.failure == "" { // if this is lost, the next monitor reports the failure
+		_, _ = c.Do(ctx, &client.Request{Verb: client.VerbFail, Resource: d.name, Agent: "ocf:quorate:" + definition.AgentType, Reason: p.failure})
 	}
 	return nil
 }

@@ -74,7 +74,7 @@ func (s *supervisor) report(d postgres.Decision) {
 	if s.failure != "" {
 		d.Score, d.ReadRank = postgres.Ineligible, 0
 	}
-	p.connection, p.score, p.rank, p.failed = s.view.connection, strconv.Itoa(d.Score), strconv.Itoa(d.ReadRank), s.failure != ""
+	p.connection, p.score, p.rank, p.failure = s.view.connection, strconv.Itoa(d.Score), strconv.Itoa(d.ReadRank), s.failure
 	if p != last {
 		s.daemon.wanted.set(p)
 	}
