@@ -32,7 +32,7 @@ const (
 	unit = `#!/bin/sh
 for f in /proc/sys/net/ipv4/neigh/eth*/retrans_time_ms; do echo 100 >$f; done
 export GOMAXPROCS=1 ` + guard.StandIn + `=1 ` + guard.ResetFile + `=` + resetPath + `
-exec quorate "$1"
+exec quorate "${1:-run}"
 `
 
 	respawnDelay = 100 * time.Millisecond // systemd's default RestartSec
