@@ -95,7 +95,7 @@ func newPostgresPair(t *testing.T) *postgresPair {
 func (p *postgresPair) startDaemon(name string) {
 	p.t.Helper()
 	if name != arbiter {
-		p.ok(name, "sh", "-ec", "chmod 1777 /tmp; echo postgres:x:70:70::/var/lib/postgresql:/bin/sh >>/etc/passwd; echo postgres:x:70: >>/etc/group")
+		p.ok(name, "sh", "-ec", "chmod 1777 /tmp; rm -r /var/run; ln -s /run /var/run; echo postgres:x:70:70::/var/lib/postgresql:/bin/sh >>/etc/passwd; echo postgres:x:70: >>/etc/group")
 		p.start(name)
 	} else if _, err := p.machines[name].Start("/lab/bin/quorate", "arbiter"); err != nil {
 		p.t.Fatal(err)
