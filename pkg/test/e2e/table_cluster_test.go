@@ -40,6 +40,8 @@ type tableService struct {
 	hinder func() (lift func())
 	// address tells that it is removed at the end of the lease, however slow its agent.
 	address bool
+	// impatient tells that its own stop kills a server that hangs, so that force is not needed.
+	impatient bool
 }
 
 // tableCluster is three nodes under systemd, without fencing, whose holder runs some
@@ -205,7 +207,7 @@ func (c *tableCluster) twoWriters(id string, fault time.Time) (longest time.Dura
 		held := released.Sub(fault).Round(time.Millisecond)
 		c.t.Logf("%s: %s wrote last after %v", id, holder, held)
 		// A cell that shows nothing must not pass.
-		if held < 0 || c.stop == slowStop && !s.address && held < tableDeadtime {
+		if held < 0 || c.stop == slowStop && !s.address && !s.impatient && held < tableDeadtime {
 			c.t.Errorf("%s ended too early for a %s stop: %v", id, c.stop, runs)
 		}
 		if two := workload.Overlap(runs); two > 0 {

@@ -48,6 +48,7 @@ func installPostgres(c *tableCluster, id string) tableService {
 			must(c.t, err)
 			return slices.Equal(state.Record.Standbys, directors[1:]), definition.EncodeRecord(state.Record)
 		},
-		hinder: c.suspending("postgres"),
+		hinder:    c.suspending("postgres"),
+		impatient: true,
 	}
 }
