@@ -96,7 +96,9 @@ func (d apiNode) Serve(ctx context.Context, who apiserver.Caller, view access.Vi
 	case client.VerbFence:
 		return d.waitFor(ctx, reply, func(done func(*client.Response)) { d.fence(who, req, done) })
 	case client.VerbFail:
-		return d.waitFor(ctx, reply, func(done func(*client.Response)) { d.ask(req, askFail, strings.TrimSpace(req.Resource+" "+req.Agent+" "+req.Reason), done) })
+		return d.waitFor(ctx, reply, func(done func(*client.Response)) {
+			d.ask(req, askFail, strings.TrimSpace(req.Resource+" "+req.Agent+" "+req.Reason), done)
+		})
 	case client.VerbForgetFencing:
 		return d.waitFor(ctx, reply, func(done func(*client.Response)) {
 			d.ask(&client.Request{Node: d.view.DC}, askForget, strings.ToLower(req.Node), done)

@@ -52,10 +52,10 @@ func (c *Core) promote(in Input, all Reports) Action {
 	case l.Upstream.Node != "":
 		return Action{Verb: Follow}
 	}
-	// The first commits wait for the standbys to connect. If none does, the primary lifts that.
-	names := []string{Nobody}
-	if in.Durability == Async {
-		names = nil
+	// The record names no standby now, so only strict has the first commits wait for one.
+	var names []string
+	if in.Durability == Strict {
+		names = []string{Nobody}
 	}
 	if !slices.Equal(l.WaitsFor, names) {
 		return Action{Verb: WaitFor, Names: names}

@@ -101,10 +101,6 @@ func (c *Core) lead(in Input, all Reports) Action {
 		}
 	case len(chosen) == 0 && len(r.Standbys) > 0:
 		return with(nil) // before commits stop waiting
-	case len(chosen) == 0:
-		if c.expectsStandby(in, all) {
-			waitFor = l.WaitsFor
-		}
 	case len(r.Standbys) > 0 && len(union) > len(r.Standbys):
 		return with(union) // before a new standby may acknowledge a commit
 	case !slices.Equal(chosen, r.Standbys) && slices.Equal(chosen, l.WaitsFor) && l.Barrier > 0 &&
@@ -115,14 +111,4 @@ func (c *Core) lead(in Input, all Reports) Action {
 		return Action{Verb: WaitFor, Names: waitFor}
 	}
 	return Action{}
-}
-
-// expectsStandby reports whether a new primary is about to get a standby, so that no commit need be on one server only.
-func (c *Core) expectsStandby(in Input, all Reports) bool {
-	for _, s := range all {
-		if s.State == Standby && s.Problem == "" && s.System == in.Record.System {
-			return in.Now.Sub(c.leadingSince) < Patience
-		}
-	}
-	return false
 }

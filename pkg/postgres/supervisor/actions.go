@@ -116,7 +116,7 @@ func (s *supervisor) start(ctx context.Context, verb postgres.Verb) bool {
 		return false
 	}
 	launch := server.Launch{Primary: verb == postgres.StartPrimary, Ended: func() { s.post(ctx, func() {}) }}
-	// A standby's names matter only after its promotion, and then need no checkpoint to take effect.
+	// If somebody promotes a standby by hand, it must acknowledge no commit before it is stopped.
 	if s.view.spec.Durability != postgres.Async {
 		launch.WaitFor = []string{postgres.Nobody}
 	}
