@@ -50,7 +50,7 @@ If it is interrupted, run it again.`,
 			return fmt.Errorf("%w\nThe servers run, but the cluster does not manage them yet: run adopt again", err)
 		}
 		var last *edit.Proposal
-		finishing := *r
+		finishing := r.Copy()
 		finishing.NoWait, finishing.Force, finishing.Prepare = true, true, func(p *edit.Proposal) error { last = p; return nil }
 		if _, err := finishing.Run(ctx, finish); err != nil || r.NoWait {
 			return err
@@ -79,7 +79,7 @@ If it is interrupted, run it again.`,
 // storeAdoption takes the first step, unless an earlier command has.
 func storeAdoption(ctx context.Context, r *runner.Runner, asked definition.Spec) (stored *edit.Proposal, err error) {
 	var adoption *operate.Adoption
-	cluster, storing := databases(r), *r
+	cluster, storing := databases(r), r.Copy()
 	storing.NoWait = true
 	storing.Prepare = func(p *edit.Proposal) error {
 		if stored = p; adoption == nil {

@@ -74,7 +74,7 @@ func invalid(err error) error {
 // defineDatabase stores the definition that define returns for the live document, and waits until it is in
 // force; see [operate.Cluster.AwaitDefinition]. The result is nil with --dry-run and --no-wait.
 func defineDatabase(ctx context.Context, r *runner.Runner, title, name string, established []string, define func(*cib.Element) (definition.Spec, error)) (*overview.Database, error) {
-	cluster, storing := databases(r), *r
+	cluster, storing := databases(r), r.Copy()
 	var proposal *edit.Proposal
 	storing.NoWait = true
 	storing.Prepare = func(p *edit.Proposal) error {
@@ -259,7 +259,7 @@ removes their resources, constraints and password. It deletes no data.`}
 			}
 		}
 		runner.OutlastStop()
-		stopping := *r
+		stopping := r.Copy()
 		stopping.NoWait = false
 		if _, err := stopping.Run(ctx, func(root *cib.Element) (*edit.Change, error) { return operate.StopForRemoval(ctx, root, d.Name) }); err != nil {
 			if !r.Force {

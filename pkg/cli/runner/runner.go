@@ -39,6 +39,12 @@ type Runner struct {
 	probed bool
 }
 
+// Copy returns a runner with the same options, for a step of a command that changes some of them.
+func (r *Runner) Copy() *Runner {
+	return &Runner{Env: r.Env, DryRun: r.DryRun, Force: r.Force, NoWait: r.NoWait, Timeout: r.Timeout, Why: r.Why, Prepare: r.Prepare,
+		Catalog: agentmeta.Catalog{OCFRoot: r.Catalog.OCFRoot, HeartbeatDir: r.Catalog.HeartbeatDir, Remote: r.Catalog.Remote}}
+}
+
 // Bind adds the options that every editing command has.
 func (r *Runner) Bind(f *pflag.FlagSet) {
 	f.BoolVarP(&r.DryRun, "dry-run", "n", false, "show the change and what the cluster would do; change nothing")
