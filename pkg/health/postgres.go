@@ -103,6 +103,8 @@ func (a *assessment) server(d *overview.Database, node string) {
 		a.Findings.Add(finding.ServerBusy, d.Name, node, busy(d, node))
 	case d.Primary != "" && node != d.Primary && !s.Streaming:
 		a.Findings.Add(finding.ServerFault, d.Name, node, "does not replicate")
+	case s.ReplayDelay > postgres.MostReplayDelay:
+		a.Findings.Add(finding.ServerFault, d.Name, node, "is more than "+postgres.MostReplayDelay.String()+" behind with its replay, which would delay its promotion")
 	}
 	if len(s.LostSlots) > 0 {
 		a.Findings.Add(finding.SlotNotCarried, d.Name, node, few(s.LostSlots))

@@ -95,6 +95,7 @@ func TestDatabaseFindings(t *testing.T) {
 		{"the moment after a switchover", func(s *servers) { s.alone(postgres.Standby); s.statuses["a"].WaitsFor = []string{postgres.Nobody} },
 			"warning:database-busy warning:no-sync-standby", "db on b is connecting"},
 		{"the middle of a restart", func(s *servers) { s.statuses["a"].State = postgres.Stopped }, "warning:database-busy", "db on a is about to start"},
+		{"a paused replay", func(s *servers) { s.statuses["c"].ReplayDelay = time.Minute }, "degraded:database-server", "more than 30s behind"},
 		{"a rejoin", func(s *servers) { s.alone(postgres.Rewinding) }, "warning:database-busy warning:no-sync-standby", "db on b is being rewound"},
 		{"a copy fails", func(s *servers) { s.statuses["b"].State, s.statuses["b"].Error = postgres.Copying, "disk full" }, "degraded:database-server", "disk full"},
 		{"foreign data", func(s *servers) { s.statuses["b"].Problem = postgres.ForeignData }, "degraded:database-server", "quorate postgres rebuild db b"},

@@ -171,15 +171,17 @@ func (c *Core) score(in Input, all Reports) int {
 }
 
 const (
-	// readDelay is how far a standby's replay may lag before the read address leaves it.
-	readDelay = 30 * time.Second
+	// MostReplayDelay is how far a standby's replay may lag before that is reported, and the read address leaves it.
+	MostReplayDelay = 30 * time.Second
 	// readGrace keeps the read address in place while a standby changes to a new primary.
 	readGrace = 15 * time.Second
 )
 
 func (c *Core) readRank(in Input) int {
 	l := in.Local
-	if l.State == Standby && l.Streaming && l.ReplayDelay <= readDelay {
+	if l.ReplayDelay > MostReplayDelay {
+		c.current = time.Time{}
+	} else if l.State == Standby && l.Streaming {
 		c.current = in.Now
 	}
 	switch {

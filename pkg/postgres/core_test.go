@@ -70,7 +70,7 @@ func TestReadAddressLeavesALaggingStandby(t *testing.T) {
 		in.Now, in.Local.Streaming = in.Now.Add(10*time.Second), streaming
 		ranks = append(ranks, core.Step(in).ReadRank)
 	}
-	in.Now, in.Local.ReplayDelay = in.Now.Add(time.Minute), time.Minute
+	in.Now, in.Local.ReplayDelay = in.Now.Add(time.Second), time.Minute
 	if ranks = append(ranks, core.Step(in).ReadRank); !slices.Equal(ranks, []int{3, 3, 1, 3, 1}) {
 		t.Errorf("the ranks are %v; the primary has 2", ranks)
 	}
