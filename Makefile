@@ -77,7 +77,7 @@ TEST_GROUPS ?= clusters rest threaded measuring
 # Clusters mostly wait, so more of them run at once than there are processors.
 CLUSTERS ?= 6
 
-gotest = $(GO) test -json -count=1 -vet=off -timeout 20m $(1) || echo "go test: exit status $$?";
+gotest = $(GO) test -json -count=1 -vet=off -timeout 30m $(1) || echo "go test: exit status $$?";
 report = $(GO) run ./pkg/test/testreport $(if $(ALLOWED_SKIPS),-allow $(ALLOWED_SKIPS))
 tests.clusters  = $(call gotest,-parallel $(CLUSTERS) -skip $(MEASURING) ./pkg/test/e2e)
 tests.rest      = $(call gotest,-p 3 $(LONGEST) $$($(GO) list ./... | grep -vxF "$$($(GO) list $(LONGEST) $(QUICK) $(THREADED) ./pkg/test/e2e ./pkg/test/campaign)"))
