@@ -117,7 +117,7 @@ func (d pgDatabase) launch(ctx context.Context) error {
 		return badSpec("the parameter %s is missing; define the database with \"quorate postgres add\"", definition.PasswordParam)
 	}
 	d.endOrphans()
-	output, err := os.Create(d.dir.Output())
+	output, err := os.Create(d.dir.OutputFile())
 	if err != nil {
 		return err
 	}
@@ -134,7 +134,7 @@ func (d pgDatabase) launch(ctx context.Context) error {
 		return string(text) == fmt.Sprintln(cmd.Process.Pid)
 	}
 	if until(ctx, time.Minute, 2*time.Millisecond, func() bool { return ready() || procfs.Ended(cmd.Process.Pid) }); !ready() {
-		said, _ := os.ReadFile(d.dir.Output()) // it may have said nothing
+		said, _ := os.ReadFile(d.dir.OutputFile()) // it may have said nothing
 		return cmp.Or(d.installed(), fmt.Errorf("the supervisor does not start: %.300s", strings.TrimSpace(string(said))))
 	}
 	return nil

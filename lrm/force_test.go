@@ -52,12 +52,13 @@ func TestSuccessorWaitsForAStop(t *testing.T) {
 	t.Run("before the journal has its process", func(t *testing.T) { successorWaits(t, `"unknown"`) })
 }
 
-// successorWaits gives the field with the process another name in the journal.
+// successorWaits gives the field with the process another name in the journal. Unlike a dead daemon,
+// the first executor still sees its stop end; only after code 8 does it leave the cgroup alone.
 func successorWaits(t *testing.T, field string) {
 	r := newRig(t, nil)
 	r.script("svc", `cd "$HA_RSCTMP"; [ $1 = stop ] || exit 0
 [ -e there ] && { [ -e ended ] && exit 0 || exit 1; }
-touch there; until [ -e go ]; do echo waiting; sleep 0.01; done; touch ended`)
+touch there; until [ -e go ]; do echo waiting; sleep 0.01; done; touch ended; exit 8`)
 	r.do(op("svc", "start"))
 	r.Execute(op("svc", "stop"))
 	eventually(t, "the stop runs", r.made)

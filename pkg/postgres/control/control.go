@@ -31,8 +31,8 @@ func (d Dir) Socket() string { return filepath.Join(string(d), "socket") }
 // PIDFile is locked by the supervisor.
 func (d Dir) PIDFile() string { return filepath.Join(string(d), "pid") }
 
-// Output has what the supervisor prints if it fails.
-func (d Dir) Output() string { return filepath.Join(string(d), "output") }
+// OutputFile has what the supervisor prints if it fails.
+func (d Dir) OutputFile() string { return filepath.Join(string(d), "output") }
 
 // Role is what the cluster has ordered.
 type Role string

@@ -16,6 +16,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/pkg/sys/realtime"
 )
 
 // OldestVersion is the first major version that is supported.
@@ -44,8 +46,8 @@ func Find(version int, bindir string) (Installation, error) {
 	var others []string
 	for _, dir := range candidates {
 		found := Installation{Bindir: dir}
-		out, _ := exec.Command(filepath.Join(dir, "postgres"), "--version").Output() // most candidates have no server
-		if _, err := fmt.Sscanf(string(out), "postgres (PostgreSQL) %d", &found.Version); err != nil {
+		out, _, _ := realtime.Output(exec.Command(filepath.Join(dir, "postgres"), "--version")) // most candidates have no server
+		if _, err := fmt.Sscanf(out, "postgres (PostgreSQL) %d", &found.Version); err != nil {
 			continue
 		}
 		if found.Version >= OldestVersion && (found.Version == version || version == 0) && found.Version > best.Version {
@@ -173,7 +175,7 @@ func run(cmd *exec.Cmd, progress func(done, total int64)) (string, error) {
 	cmd.Stdout = &out
 	stderr, err := cmd.StderrPipe()
 	if err == nil {
-		err = cmd.Start()
+		err = realtime.Start(cmd)
 	}
 	if err != nil {
 		return "", err
