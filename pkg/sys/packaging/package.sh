@@ -15,7 +15,7 @@ for arch; do
 done
 if [[ -z ${NFPM:-} ]]; then
 	NFPM=$PWD/bin/nfpm
-	CGO_ENABLED=0 GOBIN=$PWD/bin $GO install -trimpath github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.49.2
+	CGO_ENABLED=0 GOBIN=$PWD/bin $GO install -trimpath github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.49.1
 fi
 
 export SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null || date +%s)}
