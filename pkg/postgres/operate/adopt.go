@@ -242,7 +242,8 @@ func (c Cluster) AwaitAdoption(ctx context.Context, p *edit.Proposal, name strin
 		return nil, nil
 	}
 	// An address that no resource has would soon expire, so the new one is found first.
-	if _, err := c.await(ctx, name, probed); err != nil {
+	// A monitor of PAF that is under way fails on the new definition; that is forgotten with its history.
+	if _, err := c.poll(ctx, name, probed); err != nil {
 		return nil, err
 	}
 	if err := c.forget(ctx, replaced); err != nil {

@@ -119,12 +119,26 @@ const (
 // look is the cluster at one moment of a wait.
 type look struct {
 	*overview.Database
-	root *cib.Element
+	root     *cib.Element
+	failures map[string][]health.Failure
 }
 
 // await polls until missing returns nothing. A resource of the database that fails meanwhile ends the wait.
 func (c Cluster) await(ctx context.Context, name string, missing func(look) ([]string, error)) (*overview.Database, error) {
 	var known map[string][]health.Failure
+	return c.poll(ctx, name, func(l look) ([]string, error) {
+		if known == nil {
+			known = l.failures
+		}
+		if err := newFailure(name, known, l.failures); err != nil {
+			return nil, err
+		}
+		return missing(l)
+	})
+}
+
+// poll is await, but goes on after a failure.
+func (c Cluster) poll(ctx context.Context, name string, missing func(look) ([]string, error)) (*overview.Database, error) {
 	var copied int64
 	advanced, story := time.Now(), new(narrator)
 	for {
@@ -141,14 +155,7 @@ func (c Cluster) await(ctx context.Context, name string, missing func(look) ([]s
 		if err != nil {
 			return nil, err
 		}
-		failures := health.Failures(res)
-		if known == nil {
-			known = failures
-		}
-		if err := newFailure(name, known, failures); err != nil {
-			return d, err
-		}
-		lines, err := missing(look{d, root})
+		lines, err := missing(look{d, root, health.Failures(res)})
 		if err != nil || len(lines) == 0 {
 			return d, err
 		}

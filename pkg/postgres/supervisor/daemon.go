@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/cib"
@@ -109,13 +110,25 @@ func (d *daemon) readConfiguration(v *view, root *cib.Element) bool {
 	if v.spec, v.servers, v.mistake = spec, definition.Servers(root, spec), ""; err != nil {
 		v.mistake = err.Error()
 	}
-	if result, err := pengine.Schedule(root.WithReplaced(root.First("status"), cib.New("status")), time.Now(), pengine.Options{StatusOnly: true, LocalOnly: true}); err == nil {
-		v.unmanaged = slices.ContainsFunc(result.Nodes(), func(n pengine.Node) bool { return n.Name() == d.self && n.Maintenance() })
-		if r := result.Find(d.name); r.OK() && !r.Managed() {
-			v.unmanaged = true
+	v.unmanaged = unmanaged(root, d.name, d.self)
+	return true
+}
+
+// unmanaged reports whether the cluster, the node or the database is in maintenance. The scheduler reads
+// a node's attributes only if it has a state, so it gets an empty one in place of the whole status.
+func unmanaged(root *cib.Element, name, self string) bool {
+	status := cib.New("status")
+	for _, n := range root.Path("configuration", "nodes").All("node") {
+		if strings.EqualFold(n.Get("uname"), self) {
+			status = status.WithChild(cib.New("node_state", "id", n.ID(), "uname", n.Get("uname")))
 		}
 	}
-	return true
+	result, err := pengine.Schedule(root.WithReplaced(root.First("status"), status), time.Now(), pengine.Options{StatusOnly: true, LocalOnly: true})
+	if err != nil {
+		return false
+	}
+	r := result.Find(name)
+	return r.OK() && !r.Managed() || slices.ContainsFunc(result.Nodes(), pengine.Node.Maintenance)
 }
 
 // publish keeps the daemon's attributes equal to the wanted ones.
