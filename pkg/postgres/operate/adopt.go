@@ -235,15 +235,14 @@ func (c Cluster) TakeOver(ctx context.Context, a *Adoption) error {
 func (c Cluster) AwaitAdoption(ctx context.Context, p *edit.Proposal, name string) (func(*cib.Element) (*edit.Change, error), error) {
 	c.awaitStored(ctx, p)
 	var replaced []string
-	probed := func(l look) ([]string, error) {
-		if replaced, _ = unfinished(l.root, name); l.planned() {
-			return []string{"the cluster has yet to look for the servers"}, nil
-		}
-		return nil, nil
-	}
 	// An address that no resource has would soon expire, so the new one is found first.
 	// A monitor of PAF that is under way fails on the new definition; that is forgotten with its history.
-	if _, err := c.poll(ctx, name, probed); err != nil {
+	if _, err := c.poll(ctx, name, func(l look) ([]string, error) {
+		if replaced, _ = unfinished(l.root, name); l.plannedFor(definition.AddressID(name), definition.ReadAddressID(name)) {
+			return []string{"the cluster has yet to look for the addresses"}, nil
+		}
+		return nil, nil
+	}); err != nil {
 		return nil, err
 	}
 	if err := c.forget(ctx, replaced); err != nil {
@@ -253,7 +252,10 @@ func (c Cluster) AwaitAdoption(ctx context.Context, p *edit.Proposal, name strin
 		if _, held := unfinished(l.root, name); !held {
 			return nil, nil
 		}
-		missing, _ := probed(l)
+		var missing []string
+		if l.planned() {
+			missing = append(missing, "the cluster has yet to look for the servers")
+		}
 		for _, node := range l.running() {
 			if s := l.Server(node); s.Status.Applied != l.Spec.Digest() || node != l.Primary && !l.Follows(s) {
 				missing = append(missing, cmp.Or(s.Status.Error, "the server on "+node+" has yet to be taken over"))

@@ -254,9 +254,11 @@ func trouble(d *overview.Database, s overview.Server) string {
 }
 
 // planned reports whether the cluster is doing, or about to do, anything to the database's resources.
-func (l look) planned() bool {
+func (l look) planned() bool { return l.plannedFor(definition.ResourceIDs(l.Name)...) }
+
+func (l look) plannedFor(resources ...string) bool {
 	ids := map[string]bool{}
-	for _, id := range definition.ResourceIDs(l.Name) {
+	for _, id := range resources {
 		ids[id] = true
 	}
 	res, err := pengine.Schedule(l.root, time.Now(), pengine.Options{LocalOnly: true})
