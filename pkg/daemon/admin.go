@@ -16,15 +16,10 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/lrm/journal"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/client/adminapi"
 	"github.com/quorate/quorate/pkg/config/hacf"
 	"github.com/quorate/quorate/pkg/daemon/apiserver"
-	"github.com/quorate/quorate/pkg/daemon/guard"
-	"github.com/quorate/quorate/pkg/postgres/definition"
-	"github.com/quorate/quorate/pkg/postgres/survey"
-	"github.com/quorate/quorate/pkg/postgres/takeover"
 	"github.com/quorate/quorate/pkg/sys/atomicfile"
 	"github.com/quorate/quorate/pkg/sys/bounded"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
@@ -89,10 +84,8 @@ func (d *Daemon) adminAsked(from, body string, reply func(*client.Response)) {
 		go func() { later(adminAnswer(d.editHACF(from, &r))) }()
 	case adminapi.TestAlert:
 		go func() { later(adminAnswer(nil, d.observer.alerts.test(r.Alert))) }()
-	case adminapi.SurveyPostgres:
-		go func() { later(adminAnswer(surveyPostgres(r.Survey), nil)) }()
-	case adminapi.TakePostgres:
-		go func() { later(adminAnswer(nil, d.takePostgres(r.Survey))) }()
+	case adminapi.SurveyPostgres, adminapi.TakePostgres:
+		go func() { later(adminAnswer(d.askPostgres(r))) }()
 	case adminapi.MergeSecrets:
 		go func() { later(adminAnswer(nil, d.mergeSecrets(r.Sealed))) }()
 	default:
@@ -111,24 +104,6 @@ func (d *Daemon) describeNode() *adminapi.Reply {
 		r.Stamp = node.Stamp()
 	}
 	return r
-}
-
-func surveyPostgres(q *adminapi.Survey) *adminapi.Reply {
-	if q == nil {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), askTimeout*9/10)
-	defer cancel()
-	return &adminapi.Reply{Surveyed: survey.Run(ctx, *q)}
-}
-
-func (d *Daemon) takePostgres(q *adminapi.Survey) error {
-	if q == nil || definition.CheckName(q.Spec.Name) != nil {
-		return exitcode.Errorf(exitcode.Usage, "the request names no database")
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), askTimeout*9/10)
-	defer cancel()
-	return takeover.Run(ctx, q.Spec, journal.RecordedCgroups(journal.File(filepath.Join(d.opts.RunDir, guard.ResourceDir))).Child(q.Spec.Name))
 }
 
 func adminAnswer(r *adminapi.Reply, err error) *client.Response {

@@ -133,6 +133,7 @@ func commands() []entry {
 
 		{name: guard.Command, group: internal, run: runGuard},
 		{name: control.Command, group: internal, run: runSupervisor},
+		{name: daemon.PostgresCommand, group: internal, run: daemon.ServePostgres},
 		{name: lab.InitArg, group: internal, run: func(_ *cli.Env, args []string) int { return lab.InitMain(args) }},
 	}
 }

@@ -121,6 +121,7 @@ func (d *Dir) Command(ctx context.Context, program string, args ...string) *exec
 
 // AsOwner runs f with the permissions of the server's user, who controls the directories and could otherwise
 // lead root to any file by a link. Goroutines that f starts keep root's permissions.
+// A process that locks its memory must not call it.
 func (d *Dir) AsOwner(f func() error) error {
 	done := make(chan error)
 	go func() {
