@@ -69,7 +69,7 @@ func (k *chaosCluster) try(ctx context.Context, f chaosFault) verdict {
 		v.err = k.recovered(ctx)
 	}
 	if v.err == nil {
-		v.lost, v.err = k.ledger.Lost()
+		v.err = k.await(ctx, "the count of the rows", func() (err error) { v.lost, err = k.ledger.Lost(); return err })
 	}
 	since := k.judged
 	k.judged = time.Now()
