@@ -24,7 +24,10 @@ func (l *LRM) force(ctx context.Context, op lrmcore.Op) lrmcore.Result {
 	case !can:
 		l.mounts.ThawBriefly(ctx, op)
 		l.mounts.ThawIfStuck(op.Resource)
-		l.kill(ctx, &r.Op)
+		if l.kill(ctx, &r.Op); l.scripts.DatabaseGone(&r.Op) {
+			r.Seen = lrmcore.ServerGone
+			return r
+		}
 	case lrmcore.IsMount(&op):
 		l.mounts.BeforeUnmount(&op)
 		l.mounts.ThawBriefly(ctx, op)

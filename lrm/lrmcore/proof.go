@@ -23,6 +23,8 @@ const (
 	UnitEmpty
 	// CgroupEmpty: no process is left in the cgroup of a script. Its stop has to succeed as well.
 	CgroupEmpty
+	// ServerGone: the cgroup of ocf:quorate:postgres is empty, and no PostgreSQL runs on the node.
+	ServerGone
 )
 
 // Proves reports whether a result proves that its resource has left this node. The list is
@@ -30,7 +32,7 @@ const (
 // stopping. A stop that was disturbed may succeed for the same reason.
 func Proves(r *Result, disturbed bool) bool {
 	switch r.Seen {
-	case AddressGone, DeviceFree, UnitEmpty:
+	case AddressGone, DeviceFree, UnitEmpty, ServerGone:
 		return true
 	case Unobserved, CgroupEmpty:
 		return r.Op.Name == "stop" && r.Succeeded() && !disturbed
