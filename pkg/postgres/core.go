@@ -16,6 +16,8 @@ type Core struct {
 	// leadingSince is when the server was first seen running as the primary; zero while it does not.
 	leadingSince time.Time
 	progress     map[string]progress
+	// doubts means that it has lost all standbys, and has begun a write to see whether a quorum still answers.
+	doubts bool
 	// current is when this server was last a standby with current data.
 	current time.Time
 }
@@ -27,7 +29,7 @@ func New(self, incarnation string) *Core { return &Core{self: self, incarnation:
 func (c *Core) Step(in Input) Decision {
 	l := in.Local
 	if l.State != Primary {
-		c.leadingSince, c.progress = time.Time{}, nil
+		c.leadingSince, c.progress, c.doubts = time.Time{}, nil, false
 	}
 	if in.Record.Candidate != "" && l.State == Standby && l.Complete && l.Upstream.Node == "" && !l.Receiving {
 		c.detached = in.Record.Election

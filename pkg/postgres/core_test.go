@@ -96,3 +96,26 @@ func TestFounder(t *testing.T) {
 		}
 	}
 }
+
+func TestPrimaryThatHearsNobodyKeepsItsStandbys(t *testing.T) {
+	for _, durability := range []Durability{Sync, Async} {
+		core, in := New("a", "1"), standbyOfA()
+		in.Promoted, in.Reports = true, map[string]Report{"b": {State: Standby, Follows: 2}}
+		in.Durability, in.Record.Async = durability, durability == Async
+		in.Local = Local{State: Primary, System: "s", Position: Position{2, 100}, Flushed: map[string]LSN{"b": 100}}
+		in.Record = core.Step(in).Action.Record
+		core.Step(in)
+		in.Local.Position.LSN++
+		var write Action
+		for range 5 {
+			in.Now = in.Now.Add(Patience)
+			if write = core.Step(in).Action; write.Verb != Store || len(write.Record.Standbys) != 1 {
+				t.Fatalf("%s, while no write is answered: %+v", durability, write)
+			}
+		}
+		in.Record = write.Record
+		if a := core.Step(in).Action; a.Verb != Store || len(a.Record.Standbys) != 0 {
+			t.Errorf("%s, after an answer: %+v", durability, a)
+		}
+	}
+}

@@ -84,23 +84,29 @@ func (c *Core) lead(in Input, all Reports) Action {
 		return c.store(r)
 	}
 	chosen := c.chosen(in, all)
+	c.doubts = c.doubts && len(chosen) == 0
 	if r.Wanted != "" && !slices.Contains(chosen, r.Wanted) {
 		r.Wanted = ""
 		return c.store(r)
 	}
 	waitFor := chosen
 	switch union := slices.Compact(slices.Sorted(slices.Values(slices.Concat(chosen, r.Standbys)))); {
+	case len(chosen) == 0 && in.Durability == Strict:
+		if waitFor = r.Standbys; len(waitFor) == 0 {
+			waitFor = []string{Nobody}
+		}
+	case len(chosen) == 0 && len(r.Standbys) > 0 && !c.doubts:
+		// The fault may be this node's own, as with a firewall that lets packets out and none in. If it
+		// emptied the record then, no standby could take over. So a write that changes nothing must be answered first.
+		c.doubts = true
+		return c.store(r)
+	case len(chosen) == 0 && len(r.Standbys) > 0:
+		return with(nil) // before commits stop waiting
 	case r.Async:
 		if !slices.Equal(chosen, r.Standbys) {
 			return with(chosen)
 		}
 		waitFor = nil
-	case len(chosen) == 0 && in.Durability == Strict:
-		if waitFor = r.Standbys; len(waitFor) == 0 {
-			waitFor = []string{Nobody}
-		}
-	case len(chosen) == 0 && len(r.Standbys) > 0:
-		return with(nil) // before commits stop waiting
 	case len(r.Standbys) > 0 && len(union) > len(r.Standbys):
 		return with(union) // before a new standby may acknowledge a commit
 	case !slices.Equal(chosen, r.Standbys) && slices.Equal(chosen, l.WaitsFor) && l.Barrier > 0 &&
