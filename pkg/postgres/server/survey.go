@@ -42,7 +42,7 @@ const surveyQuery = `select split_part(current_setting('server_version'), ' ', 1
 	case when not pg_is_in_recovery() and exists (select from pg_stat_activity where lower(wait_event) in ('walwrite', 'walsync'))
 		then pg_current_wal_flush_lsn() - '0/0' else 0 end`
 
-// HangTime is how long a server may be silent before it counts as hung.
+// HangTime is how long slow requests wait for a server.
 const HangTime = 20 * time.Second
 
 // Survey uses a new connection, and so also finds a postmaster that hangs: the error is then [ErrSilent].

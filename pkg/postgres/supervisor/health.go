@@ -8,12 +8,13 @@ import (
 
 	"github.com/quorate/quorate/pkg/postgres"
 	"github.com/quorate/quorate/pkg/postgres/control"
-	"github.com/quorate/quorate/pkg/postgres/server"
 )
 
 const (
 	// crashMemory is the time within which a second crash of a primary is a failure.
 	crashMemory = time.Minute
+	// deafSurveys is how many surveys in a row a server may leave unanswered.
+	deafSurveys = 3
 	// stallTime is how long one write of WAL may take.
 	stallTime = time.Minute
 	// electionPatience is how long a promotion waits for a server that it needs.
@@ -27,9 +28,9 @@ type health struct {
 	// starting is the start that has yet to succeed.
 	starting         postgres.Verb
 	started, crashed time.Time
-	// silentSince is when the server stopped answering. deaf means that it takes no new connection.
+	// silentSince is when the server stopped answering. deaf counts the surveys in a row that got no answer.
 	silentSince time.Time
-	deaf        bool
+	deaf        int
 	// written is when a survey last found the WAL's disk working.
 	written time.Time
 	// eligible is when the server last could be promoted, or did not have to be.
@@ -74,12 +75,13 @@ func (s *supervisor) changed(before postgres.State, certain bool) {
 		s.crashed = time.Now()
 	}
 	if now == postgres.Stopped {
-		s.inspected, s.deaf = time.Time{}, false
+		s.inspected, s.deaf = time.Time{}, 0
 	}
 }
 
+// hung goes by the patient surveys only, because an overloaded server also misses the quick observations.
 func (s *supervisor) hung() bool {
-	return s.deaf || !s.silentSince.IsZero() && time.Since(s.silentSince) > server.HangTime ||
+	return s.deaf >= deafSurveys ||
 		s.seen.State == postgres.Primary && s.survey.Writing != 0 && s.surveyed.Sub(s.written) > stallTime
 }
 
@@ -96,7 +98,7 @@ func (s *supervisor) judge(ctx context.Context) {
 		s.server.Log("the server hangs, and is killed")
 		s.fail("the server hangs")
 		s.stop(ctx)
-		s.silentSince, s.deaf, s.survey.Writing = time.Time{}, false, 0
+		s.silentSince, s.deaf, s.survey.Writing = time.Time{}, 0, 0
 		s.local = postgres.Local{State: postgres.Stopping}
 	}
 }

@@ -69,6 +69,9 @@ func (s *supervisor) maintain(ctx context.Context) {
 		return
 	}
 	if !up {
+		if !s.silentSince.IsZero() && time.Since(s.surveyed) > surveyInterval && s.due(surveying) {
+			s.check(ctx)
+		}
 		return
 	}
 	if state == postgres.Primary && s.promoted() || s.seen.Streaming && s.seen.Upstream.Timeline != 0 {
@@ -95,7 +98,11 @@ func (s *supervisor) check(ctx context.Context) {
 	s.spawn(ctx, surveying, func(work context.Context) (func(), error) {
 		v, _, err := instance.Survey(work)
 		if err != nil {
-			return func() { s.deaf = errors.Is(err, server.ErrSilent) }, err
+			return func() {
+				if s.deaf++; !errors.Is(err, server.ErrSilent) {
+					s.deaf = 0
+				}
+			}, err
 		}
 		outgrown, keptAside := false, instance.KeptAside()
 		if paused { // PostgreSQL does that at a record which raises the primary's limits above this server's
@@ -114,7 +121,7 @@ func (s *supervisor) check(ctx context.Context) {
 			if t := s.troubles[restarting]; t != nil && time.Since(t.since) > time.Minute {
 				delete(s.troubles, restarting)
 			}
-			s.survey, s.applied, s.keptAside, s.deaf = v, digest, keptAside, false
+			s.survey, s.applied, s.keptAside, s.deaf = v, digest, keptAside, 0
 			// A new database has started as a standby, and so with initdb's limits if those are higher.
 			initial := s.created && s.seen.State == postgres.Primary
 			if s.created = s.created && !initial; (outgrown || initial && len(v.PendingRestart) > 0) && !s.view.unmanaged && s.due(restarting) {

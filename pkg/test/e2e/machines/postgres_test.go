@@ -87,7 +87,7 @@ func newPostgresPair(t *testing.T) *postgresPair {
 	})
 	state, _ := p.state("n1")
 	p.sql(state.Record.Primary, clients.LedgerSchema)
-	p.ledger = clients.StartLedger(client, 100*time.Millisecond, 10*time.Second, netip.MustParseAddr(postgresAddress))
+	p.ledger = clients.StartLedger(client, 300*time.Millisecond, 30*time.Second, netip.MustParseAddr(postgresAddress))
 	t.Cleanup(p.ledger.Stop)
 	return p
 }
