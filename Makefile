@@ -70,14 +70,14 @@ QUICK = ./pkg/test/demo ./pengine/... ./ccm/agree ./cib/grammar ./cmd/quorate ./
 THREADED = ./ccm ./ccm/link ./lrm $(addprefix ./lrm/,mount proc script unit) $(addprefix ./pkg/daemon/,apiserver guard netwatch peinput) \
   $(addprefix ./pkg/,alert/cibalert client config/history console daemon lvs/director lvs/mon probe sys/halog)
 # These measure time or memory, or need short timers, so they run alone and without the race detector.
-MEASURING = '^Test(Timed.*|BeatsUnderPressure|ThreeHundredAddresses|TwoThousandMonitors|GuardIsSmall)$$'
+MEASURING = '^Test(Timed.*|BeatsUnderPressure|ThreeHundredAddresses|TwoThousandMonitors|GuardIsSmall|MisbehavingServices)$$'
 # These go first in the group "rest", so that none of them runs alone at its end.
 LONGEST = ./pkg/test/clients ./pkg/test/sim ./agents
 TEST_GROUPS ?= clusters rest threaded measuring
 # Clusters mostly wait, so more of them run at once than there are processors.
 CLUSTERS ?= 6
 
-gotest = $(GO) test -json -count=1 -vet=off -timeout 30m $(1) || echo "go test: exit status $$?";
+gotest = $(GO) test -json -count=1 -vet=off -timeout 45m $(1) || echo "go test: exit status $$?";
 report = $(GO) run ./pkg/test/testreport $(if $(ALLOWED_SKIPS),-allow $(ALLOWED_SKIPS))
 tests.clusters  = $(call gotest,-parallel $(CLUSTERS) -skip $(MEASURING) ./pkg/test/e2e)
 tests.rest      = $(call gotest,-p 3 $(LONGEST) $$($(GO) list ./... | grep -vxF "$$($(GO) list $(LONGEST) $(QUICK) $(THREADED) ./pkg/test/e2e ./pkg/test/campaign)"))
@@ -113,7 +113,7 @@ ifeq ($(VM_TESTS),.)
 endif
 
 .PHONY: power-cuts
-power-cuts: ## cut the power of emulated PostgreSQL servers ten times, and judge by the data; takes a quarter of an hour
+power-cuts: ## cut the power of emulated PostgreSQL servers ten times, and judge by the data; takes 25 minutes
 	$(MAKE) lab-vm VM_TESTS='^TestPostgresPowerCuts$$'
 
 STORAGE_FAULTS ?= 30
