@@ -125,7 +125,7 @@ func unmanaged(root *cib.Element, name, self string) bool {
 	}
 	result, err := pengine.Schedule(root.WithReplaced(root.First("status"), status), time.Now(), pengine.Options{StatusOnly: true, LocalOnly: true})
 	if err != nil {
-		return false
+		return true // unknown is no permission to start or stop the server
 	}
 	r := result.Find(name)
 	return r.OK() && !r.Managed() || slices.ContainsFunc(result.Nodes(), pengine.Node.Maintenance)
