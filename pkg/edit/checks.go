@@ -9,13 +9,12 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/config/plan"
 	"github.com/quorate/quorate/pkg/lvs"
 )
 
 // A check is stored as a clone of the agent Track, which the resources with the same check
-// share, and a location rule for each of them. checkMeta marks such a Track and keeps the
-// user's text.
-const checkMeta = "check.text"
+// share, and a location rule for each of them. [plan.CheckMeta] marks such a Track.
 
 func trackersIn(e *cib.Element) []*cib.Element {
 	return slices.DeleteFunc(resourcesIn(e), func(x *cib.Element) bool { return x.Get("type") != "Track" || attributeOf(x) == "" })
@@ -27,7 +26,23 @@ func trackers(root *cib.Element) []*cib.Element {
 
 func attributeOf(tracker *cib.Element) string { return Value(tracker, "instance_attributes", "name") }
 
-func checkText(tracker *cib.Element) string { return Value(tracker, "meta_attributes", checkMeta) }
+func checkText(tracker *cib.Element) string { return Value(tracker, "meta_attributes", plan.CheckMeta) }
+
+func isFollowed(tracker *cib.Element) bool {
+	return Value(tracker, "meta_attributes", plan.FollowMeta) == "true"
+}
+
+func parseCheck(text string, follow bool) (lvs.LocalCheck, error) {
+	if follow {
+		return lvs.ParseFollowCheck(text)
+	}
+	return lvs.ParseLocalCheck(text)
+}
+
+// checkOf returns the check that a Track was made for.
+func checkOf(tracker *cib.Element) (lvs.LocalCheck, error) {
+	return parseCheck(checkText(tracker), isFollowed(tracker))
+}
 
 // isGenerated reports whether a resource is the Track of a check or of a failback.
 func isGenerated(root *cib.Element, id string) bool {
@@ -42,30 +57,32 @@ func needs(resource, attribute string) *cib.Element {
 	return cib.New("rsc_location", "id", id, "rsc", resource).WithChild(cib.New("rule", "id", id+"-rule", "score", "-INFINITY").WithChild(test))
 }
 
-// needed returns the attribute of a constraint that has the form of [needs], or "".
-func needed(constraint *cib.Element) string {
-	rule := constraint.First("rule")
-	if test := rule.First("expression"); len(constraint.All("rule")) == 1 && rule.Get("score") == "-INFINITY" &&
-		len(rule.All("expression")) == 1 && test.Get("operation") == "ne" && test.Get("value") == "ok" {
-		return test.Get("attribute")
-	}
-	return ""
-}
-
 // Checks returns the checks that constraints name a resource, or the clone around it, for: the
-// id of each Track, and the text that the user gave or else its attribute.
-func Checks(root *cib.Element, id string) (out []Pair) {
+// id of each Track, and the text that the user gave or else its attribute. With follow it returns
+// the one that the resource follows, and otherwise the rest.
+func Checks(root *cib.Element, id string, follow bool) (out []Pair) {
 	unit := (&Change{Want: root}).unit(id).ID()
 	for _, t := range trackers(root) {
-		if slices.ContainsFunc(constraints(root), func(x *cib.Element) bool { return x.Get("rsc") == unit && needed(x) == attributeOf(t) }) {
+		if isFollowed(t) == follow && slices.ContainsFunc(constraints(root), func(x *cib.Element) bool { return x.Get("rsc") == unit && plan.Needed(x) == attributeOf(t) }) {
 			out = append(out, Pair{t.ID(), cmp.Or(checkText(t), attributeOf(t))})
 		}
 	}
 	return out
 }
 
-// setChecks replaces the checks of a resource. Those that stay keep their elements.
-func (c *Change) setChecks(id string, texts []string) error {
+// setFollow replaces the check that a resource follows; nil leaves it as it is.
+func (c *Change) setFollow(id string, text *string) error {
+	if text == nil {
+		return nil
+	}
+	if top := c.ancestors(id)[0]; *text != "" && top.Name != "primitive" && top.Name != "group" {
+		return fmt.Errorf("%w: %s is a %s, which runs on several nodes; --follow is for primitives and groups", ErrInvalid, top.ID(), top.Name)
+	}
+	return c.setChecks(id, []string{*text}, true)
+}
+
+// setChecks replaces the checks of a resource, or the one that it follows. Those that stay keep their elements.
+func (c *Change) setChecks(id string, texts []string, follow bool) error {
 	if texts == nil {
 		return nil
 	}
@@ -77,7 +94,7 @@ func (c *Change) setChecks(id string, texts []string) error {
 		if text == "" {
 			continue
 		}
-		check, err := lvs.ParseLocalCheck(text)
+		check, err := parseCheck(text, follow)
 		if err != nil {
 			return fmt.Errorf("%w: check %q: %w", ErrInvalid, Masker().Text(text), err)
 		}
@@ -86,7 +103,7 @@ func (c *Change) setChecks(id string, texts []string) error {
 			return err
 		}
 		wanted[attribute] = true
-		if !slices.ContainsFunc(constraints(c.Want), func(x *cib.Element) bool { return x.Get("rsc") == unit && needed(x) == attribute }) {
+		if !slices.ContainsFunc(constraints(c.Want), func(x *cib.Element) bool { return x.Get("rsc") == unit && plan.Needed(x) == attribute }) {
 			if err := c.appendTo("constraints", needs(unit, attribute)); err != nil {
 				return err
 			}
@@ -94,7 +111,7 @@ func (c *Change) setChecks(id string, texts []string) error {
 	}
 	for _, t := range trackers(c.Want) {
 		for _, x := range constraints(c.Want) {
-			if name := attributeOf(t); checkText(t) != "" && !wanted[name] && x.Get("rsc") == unit && needed(x) == name {
+			if name := attributeOf(t); checkText(t) != "" && isFollowed(t) == follow && !wanted[name] && x.Get("rsc") == unit && plan.Needed(x) == name {
 				c.replace(x, nil)
 			}
 		}
@@ -130,30 +147,43 @@ func checkParameters(c lvs.LocalCheck) (params []Pair, name string) {
 		{"host", c.Host}, {"status", c.Status}, {"digest", c.Digest}, {"method", c.Method}, {"login", c.Login}, {"database", c.Database},
 		{"tries", number(c.Tries)}, {"script_timeout", milliseconds(c.Timeout)}, {"fall", number(c.Failures)}}
 	words := strings.FieldsFunc(detail, func(r rune) bool { return !(r >= '0' && r <= '9' || r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z') })
-	return slices.DeleteFunc(params, func(p Pair) bool { return p.Value == "" }), strings.Join(append([]string{"check", kind}, words...), "-")
+	prefix := "check"
+	if c.Follow {
+		prefix = "follow"
+	}
+	return slices.DeleteFunc(params, func(p Pair) bool { return p.Value == "" }), strings.Join(append([]string{prefix, kind}, words...), "-")
 }
 
 // trackerFor returns the attribute of the Track that makes a check, and adds one if there is none.
 func (c *Change) trackerFor(check lvs.LocalCheck, text string) (string, error) {
-	params, name := checkParameters(check)
+	_, name := checkParameters(check)
 	for _, t := range trackers(c.Want) {
-		if other, err := lvs.ParseLocalCheck(checkText(t)); err == nil && other == check {
+		if other, err := checkOf(t); err == nil && other == check {
 			return attributeOf(t), nil
 		}
 	}
 	id := c.freeID(name)
-	return id, c.addTracker(id, check.Interval, check.Timeout, params, Pair{checkMeta, text})
+	return id, c.addCheck(id, check, text)
+}
+
+func (c *Change) addCheck(id string, check lvs.LocalCheck, text string) error {
+	params, _ := checkParameters(check)
+	marks := []Pair{{plan.CheckMeta, text}}
+	if check.Follow {
+		marks = append(marks, Pair{plan.FollowMeta, "true"})
+	}
+	return c.addTracker(id, check.Interval, check.Timeout, params, marks...)
 }
 
 // addTracker adds a clone of Track whose attribute is named like its primitive.
-func (c *Change) addTracker(id string, interval, timeout time.Duration, params []Pair, mark Pair) error {
+func (c *Change) addTracker(id string, interval, timeout time.Duration, params []Pair, marks ...Pair) error {
 	ops := cib.New("operations")
 	for _, op := range []Pair{{"monitor", milliseconds(interval)}, {"start", "0s"}} {
 		ops = ops.WithChild(cib.New("op", "id", c.freeID(id+"-"+op.Name), "name", op.Name, "interval", op.Value, "timeout", milliseconds(timeout+20*time.Second)))
 	}
 	e := cib.New("primitive", "id", id, "class", "ocf", "provider", "quorate", "type", "Track").WithChild(ops)
 	e = c.withPairs(e, "instance_attributes", slices.Concat([]Pair{{"name", id}}, params)...)
-	clone := cib.New("clone", "id", c.freeID(id+"-clone")).WithChild(c.withPairs(e, "meta_attributes", mark))
+	clone := cib.New("clone", "id", c.freeID(id+"-clone")).WithChild(c.withPairs(e, "meta_attributes", marks...))
 	clone = lvs.WithoutFencing(clone)
 	if Disabled(c.Want.Path("configuration", "rsc_defaults")) {
 		clone = c.withPairs(clone, "meta_attributes", Pair{"target-role", "Started"})
@@ -184,7 +214,7 @@ func (c *Change) dropUnusedChecks() {
 func (c *Change) dropNeeds(e *cib.Element) (users []string) {
 	for _, t := range trackersIn(e) {
 		for _, x := range constraints(c.Want) {
-			if needed(x) == attributeOf(t) {
+			if plan.Needed(x) == attributeOf(t) {
 				users = append(users, x.Get("rsc"))
 				c.replace(x, nil)
 			}

@@ -75,7 +75,8 @@ func (s *site) status(owner, attributes string) *cib.Element {
 		for _, e := range Resources(s.root) {
 			if e.Get("type") == "Dummy" && node == owner {
 				history = history.WithChild(cib.New("lrm_resource", "id", e.ID(), "class", "ocf", "provider", e.Get("provider"), "type", "Dummy").WithChild(
-					cib.New("lrm_rsc_op", "id", e.ID()+"_last_0", "operation", "start", "call-id", "1", "rc-code", "0", "op-status", "0", "interval", "0", "transition-key", "1:1:0:00000000-0000-0000-0000-000000000000")))
+					cib.New("lrm_rsc_op", "id", e.ID()+"_last_0", "operation", "start", "call-id", "1", "rc-code", "0", "op-status", "0", "interval", "0",
+						"op-digest", "f2317cad3d54cec5d7d7aa7d0bf35cf8", "transition-key", "1:1:0:00000000-0000-0000-0000-000000000000")))
 			}
 		}
 		status = status.WithChild(cib.New("node_state", "id", node, "uname", node, "in_ccm", "true", "crmd", "online", "join", "member", "expected", "member").
@@ -100,7 +101,7 @@ func TestChecksAreSharedAndRemoved(t *testing.T) {
 	s.do(Add, "x", Definition{Checks: []string{"process:haproxy", "http"}})
 	s.do(Add, "y", Definition{Checks: []string{"http port=80"}})
 	s.has("check-http-80-clone check-process-haproxy-clone x x-needs-check-http-80 x-needs-check-process-haproxy y y-needs-check-http-80")
-	if got := fmt.Sprint(Checks(s.root, "y")); got != "[{check-http-80 http}]" {
+	if got := fmt.Sprint(Checks(s.root, "y", false)); got != "[{check-http-80 http}]" {
 		t.Errorf("the checks of y are %s", got)
 	}
 	if c, err := s.change(Set, "y", Definition{Checks: []string{"http"}}); err != nil || !cib.Equal(c.Want, s.root) {

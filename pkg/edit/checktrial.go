@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/cib"
-	"github.com/quorate/quorate/pkg/lvs"
 )
 
 // redefinedChecks returns the checks of Want whose name Live uses for another test.
@@ -53,7 +52,7 @@ func NewTrial(root, want *cib.Element) (*Trial, error) {
 		}
 	}
 	for _, t := range (&Change{Live: root, Want: want}).redefinedChecks() {
-		check, err := lvs.ParseLocalCheck(checkText(t))
+		check, err := checkOf(t)
 		if err == nil {
 			c.Subject, err = c.trackerFor(check, checkText(t))
 		}

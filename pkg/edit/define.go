@@ -245,7 +245,8 @@ func (c *Change) set(old *cib.Element, d Definition) (err error) {
 		}
 		c.replace(owner, c.withPairs(owner, "meta_attributes", p))
 	}
-	if err := cmp.Or(c.withoutQuorum(e.ID(), d.WithoutQuorum), c.setChecks(e.ID(), d.Checks), c.setNotify(e.ID(), d), c.setFailback(e.ID(), d)); err != nil {
+	if err := cmp.Or(c.withoutQuorum(e.ID(), d.WithoutQuorum), c.setChecks(e.ID(), d.Checks, false), c.setFollow(e.ID(), d.Follow),
+		c.setNotify(e.ID(), d), c.setFailback(e.ID(), d)); err != nil {
 		return err
 	}
 	return c.constrain(e.ID(), d)

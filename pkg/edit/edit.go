@@ -65,6 +65,8 @@ type Definition struct {
 	// Checks replace those that the resource has; see [lvs.ParseLocalCheck]. Nil leaves them as
 	// they are, and "" stands for none.
 	Checks []string
+	// Follow is a check that is expected to pass on one node only. Nil leaves it as it is, and "" removes it.
+	Follow *string
 	// Notify is the command line of the general notify program. The other settings of
 	// package notify go into Meta. Failback is "never" or a time. Nil leaves each as it is, and "" removes it.
 	Notify, Failback *string

@@ -10,12 +10,14 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/config/plan"
 )
 
 // A failback is stored as failbackMeta, and the rest follows from that, the preferences and the
 // checks. Stickiness outweighs the preference. With a delay, a clone of Track, marked by
 // timerMeta, tells when a node has been steady for that long, and a rule then gives the most
 // preferred node as much as the stickiness is worth, so that the preference decides again.
+// A resource that follows a check never fails back, so that it stays while two nodes pass.
 const (
 	failbackMeta = "failback.after"
 	timerMeta    = "failback.of"
@@ -39,10 +41,25 @@ func (c *Change) setFailback(id string, d Definition) error {
 		}
 		c.setMeta(top.ID(), Pair{failbackMeta, *d.Failback})
 	}
-	if Value(c.ancestors(id)[0], "meta_attributes", failbackMeta) != "" && slices.ContainsFunc(d.Meta, func(p Pair) bool { return p.Name == stickiness && p.Value != "" }) {
+	policy, follows := Value(c.ancestors(id)[0], "meta_attributes", failbackMeta), FollowOf(c.Want, top).Check != ""
+	sticks := slices.ContainsFunc(d.Meta, func(p Pair) bool { return p.Name == stickiness && p.Value != "" })
+	switch {
+	case follows && (sticks || policy != "" && policy != never):
+		return fmt.Errorf("%w: %s follows a check, which alone moves it; it can have neither a failback nor a %s", ErrInvalid, top.ID(), stickiness)
+	case policy != "" && sticks:
 		return fmt.Errorf("%w: --failback sets the %s of %s; to set it yourself, give --failback ''", ErrInvalid, stickiness, top.ID())
 	}
 	return nil
+}
+
+// FollowOf returns the check that a resource or one of its members follows; it is empty if there is none.
+func FollowOf(root, e *cib.Element) plan.Follow {
+	for _, f := range plan.Follows(root) {
+		if slices.ContainsFunc(resourcesIn(e), func(x *cib.Element) bool { return x.ID() == f.Resource }) {
+			return f
+		}
+	}
+	return plan.Follow{}
 }
 
 // failback is all that the generated elements depend on.
@@ -55,9 +72,17 @@ type failback struct {
 }
 
 func failbacks(root *cib.Element) map[string]failback {
-	out := map[string]failback{}
+	out, following := map[string]failback{}, map[string]bool{}
+	for _, f := range plan.Follows(root) {
+		if chain := pathTo(root.Path("configuration", "resources"), f.Resource); len(chain) > 0 {
+			following[chain[0].ID()] = true
+		}
+	}
 	for _, e := range Resources(root) {
 		f := failback{policy: Value(e, "meta_attributes", failbackMeta), members: max(1, len(e.All("primitive")))}
+		if following[e.ID()] {
+			f.policy = never
+		}
 		if f.policy == "" {
 			continue
 		}
@@ -75,7 +100,7 @@ func failbacks(root *cib.Element) map[string]failback {
 			}
 			if score, err := cib.ParseScore(x.Get("score")); err == nil && x.Get("node") != "" {
 				scores[x.Get("node")] += score
-			} else if name := needed(x); slices.ContainsFunc(trackers(root), func(t *cib.Element) bool { return attributeOf(t) == name }) {
+			} else if name := plan.Needed(x); slices.ContainsFunc(trackers(root), func(t *cib.Element) bool { return attributeOf(t) == name }) {
 				checks = append(checks, name)
 			}
 		}

@@ -7,8 +7,8 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/config/plan"
 	"github.com/quorate/quorate/pkg/health"
-	"github.com/quorate/quorate/pkg/lvs"
 )
 
 // NewChecks returns the Track primitives that a change adds for checks. Until they have run,
@@ -27,7 +27,7 @@ func (c *Change) StartChecks(root *cib.Element) (*Change, error) {
 	first := &Change{Live: root, Want: root}
 	var names []string
 	for _, t := range c.NewChecks() {
-		check, err := lvs.ParseLocalCheck(checkText(t))
+		check, err := checkOf(t)
 		if err != nil {
 			return nil, err
 		}
@@ -45,7 +45,7 @@ func (c *Change) AbandonChecks(root *cib.Element) (*Change, error) {
 	undo := &Change{Title: "Remove the new checks again", Live: root, Want: root}
 	for _, added := range c.NewChecks() {
 		for _, t := range trackers(undo.Want) {
-			if checkText(t) == checkText(added) && !isRead(root, attributeOf(t)) {
+			if checkText(t) == checkText(added) && isFollowed(t) == isFollowed(added) && !isRead(root, attributeOf(t)) {
 				undo.delete(t)
 			}
 		}
@@ -91,7 +91,7 @@ func (c *Change) assume(names []string, value func(state *cib.Element, name stri
 // not run there, as on a node in maintenance.
 func (c *Change) unchecked(res *pengine.Result) (objections []string) {
 	for _, x := range constraints(c.Want) {
-		name := needed(x)
+		name := plan.Needed(x)
 		if name == "" {
 			continue
 		}

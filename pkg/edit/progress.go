@@ -36,6 +36,51 @@ func (p *Proposal) Concerned(before *pengine.Result) map[string]bool {
 	return ids
 }
 
+// Consequences returns the primitives that the cluster goes on to move once the first steps have had their
+// results, as when a node passes its checks again or a database gets its promotion score. It leaves out
+// those that were in motion before or have failed, and all once somebody else has changed the configuration.
+func (p *Proposal) Consequences(root *cib.Element, before, now *pengine.Result) map[string]bool {
+	own := cib.VersionOf(p.Live).Epoch
+	if p.Plan != nil {
+		own++
+	}
+	if cib.VersionOf(root).Epoch != own {
+		return nil
+	}
+	ids := inMotion(now)
+	for id := range inMotion(before) {
+		delete(ids, id)
+	}
+	for id, failures := range health.Failures(now) {
+		if len(failures) > 0 {
+			delete(ids, id)
+		}
+	}
+	return ids
+}
+
+// inMotion returns the primitives that are to change their place or role, now or once a node is ready.
+func inMotion(res *pengine.Result) map[string]bool {
+	all, ids := map[string]bool{}, map[string]bool{}
+	for _, instances := range health.Primitives(res) {
+		x := instances[0]
+		if all[x.XMLID()] = true; len(res.Postponed()) == 0 {
+			continue
+		}
+		for r := x; r.OK(); r = r.Parent() {
+			if _, waits := res.Postponed()[r.XMLID()]; waits {
+				ids[x.XMLID()], ids[r.XMLID()] = true, true
+			}
+		}
+	}
+	for _, op := range Outstanding(res, all) {
+		if op.Name != "monitor" && op.Name != "cancel" {
+			ids[op.Resource] = true
+		}
+	}
+	return ids
+}
+
 // Dependents returns the primitives that the plan stops because the change demotes
 // what they need. That they do not run afterwards is no failure of the change.
 func (p *Proposal) Dependents() map[string]bool {

@@ -26,6 +26,8 @@ type Proposal struct {
 	Steps []pengine.Change
 	// Touched are further primitives whose outcome matters even if nothing is planned for them.
 	Touched []string
+	// Warnings tell of steps that will probably fail, and are no reason to refuse the change.
+	Warnings []string
 }
 
 // Propose previews a change, and adds the mistakes that it brings to its Objections.
@@ -47,6 +49,7 @@ func Propose(ctx context.Context, c *Change, catalog *agentmeta.Catalog, partial
 	}
 	if !partial {
 		c.absentServers(p.Result)
+		c.Objections = append(c.Objections, c.StrandedFollowers(p.Result)...)
 	}
 	if c.Guarded && !partial {
 		c.Objections = append(c.Objections, c.unchecked(p.Result)...)
@@ -60,6 +63,16 @@ func Propose(ctx context.Context, c *Change, catalog *agentmeta.Catalog, partial
 		}
 	}
 	return &Proposal{Change: c, Plan: p, Steps: p.Result.Summary()}, nil
+}
+
+// StrandedFollowers tells of the resources that follow a check to the node that the change vacates. Only their service can move them.
+func (c *Change) StrandedFollowers(res *pengine.Result) (texts []string) {
+	for _, f := range plan.Follows(c.Want) {
+		if c.vacated != "" && slices.ContainsFunc(casualties(res), func(r health.Resource) bool { return r.Within(f.Resource) && slices.Contains(r.Nodes, c.vacated) }) {
+			texts = append(texts, fmt.Sprintf("%s follows its check to %s, and would run nowhere until the service has switched over to another node", f.Resource, c.vacated))
+		}
+	}
+	return texts
 }
 
 // outageEnd says how long other resources stay stopped. The stop before a removal is only its first step.

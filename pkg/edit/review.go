@@ -36,7 +36,7 @@ func (p *Proposal) Review(ctx context.Context, c *client.Client, probe bool) (*h
 	if p.Plan == nil {
 		return nil, nil
 	}
-	if err := p.CheckSwitchovers(ctx, c); err != nil {
+	if err := p.CheckFitness(ctx, c); err != nil {
 		return nil, err
 	}
 	report, err := Hazards(ctx, c, p.Plan.Op(""), probe)

@@ -27,12 +27,11 @@ type Draft struct {
 func NewDraft(root, live *cib.Element) (*Draft, error) {
 	d := &Draft{c: Change{Live: root, Want: root}}
 	for _, t := range trackers(live) {
-		check, err := lvs.ParseLocalCheck(checkText(t))
+		check, err := checkOf(t)
 		if err != nil || d.c.freeID(t.ID()) != t.ID() {
 			continue
 		}
-		params, _ := checkParameters(check)
-		if err := d.c.addTracker(t.ID(), check.Interval, check.Timeout, params, Pair{checkMeta, checkText(t)}); err != nil {
+		if err := d.c.addCheck(t.ID(), check, checkText(t)); err != nil {
 			return nil, err
 		}
 		d.pinned = append(d.pinned, t.ID())
@@ -112,14 +111,18 @@ func PlacementOf(root, x *cib.Element) (Placement, bool) {
 	return Placement{}, false
 }
 
-// CheckOf returns the user's text of the check that a constraint makes a resource need, or "".
-func CheckOf(root, x *cib.Element) string {
-	if name := needed(x); name != "" {
-		if t, err := Find(root, name); err == nil {
-			return checkText(t)
-		}
+// CheckOf returns the setting by which a constraint makes a resource need or follow a check.
+func CheckOf(root, x *cib.Element) (Placement, bool) {
+	name := plan.Needed(x)
+	if name == "" {
+		return Placement{}, false
 	}
-	return ""
+	t, _ := Find(root, name) // nil has no text
+	p := Placement{x.Get("rsc"), "check", checkText(t)}
+	if isFollowed(t) {
+		p.Word = "follow"
+	}
+	return p, p.Target != ""
 }
 
 // FailbackMeta is the meta attribute that stores [Definition.Failback].
@@ -243,7 +246,7 @@ func (c *Change) Differing() (ids []string) {
 func (c *Change) ChecksRunningResources() bool {
 	added := c.NewChecks()
 	return slices.ContainsFunc(constraints(c.Want), func(x *cib.Element) bool {
-		if !slices.ContainsFunc(added, func(t *cib.Element) bool { return attributeOf(t) == needed(x) }) {
+		if !slices.ContainsFunc(added, func(t *cib.Element) bool { return attributeOf(t) == plan.Needed(x) }) {
 			return false
 		}
 		chain := c.ancestors(x.Get("rsc"))

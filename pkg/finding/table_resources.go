@@ -37,7 +37,10 @@ var (
 	MultipleActive = resources.declare(Kind{code: "multiple-active", level: Degraded, meaning: "a resource runs twice",
 		args: "resource nodes", subject: "resource", text: "$resource is active on $nodes at once", remedy: "make sure that only the cluster starts it"})
 	UnmanagedTwice = MultipleActive.variant(Kind{remedy: "the cluster leaves it alone now: stop it on all nodes but one, or let the cluster manage it again"})
-	EnabledAtBoot  = resources.declare(Kind{code: "enabled-at-boot", level: Warning, meaning: "systemd starts a unit that lacks [its drop-in](agents.md#systemd-units), or `/etc/fstab` mounts a managed file system",
+	SeveralLeaders = resources.declare(Kind{code: "several-leaders", level: Degraded, meaning: "a check that a resource [follows](addresses.md#following-a-leader) passes on more than one node",
+		args: "resource check nodes", subject: "resource", text: "$resource follows the check $check, which passes on $nodes at once; it stays where it is",
+		remedy: "have the service demote all but one of them; if $resource is on the wrong one: quorate resource move $resource NODE --for 1m"})
+	EnabledAtBoot = resources.declare(Kind{code: "enabled-at-boot", level: Warning, meaning: "systemd starts a unit that lacks [its drop-in](agents.md#systemd-units), or `/etc/fstab` mounts a managed file system",
 		args: "resource node unit", subject: "resource", text: "$unit is managed by the cluster but also enabled in systemd on $node: after a reboot it would run twice", remedy: "on $node: systemctl disable $unit"})
 	MountedAtBoot = EnabledAtBoot.variant(Kind{args: "resource node directory",
 		text: "$directory is managed by the cluster but also in /etc/fstab on $node: after a reboot it would be mounted twice", remedy: "remove the line, or add the option noauto"})

@@ -105,6 +105,8 @@ func fateOf(e loss.Effect) string {
 		return "started on " + to
 	case loss.Promotes:
 		return "promoted on " + to
+	case loss.Follows:
+		return "started where the check that it follows passes next"
 	case loss.Continues:
 		return "still running on " + to
 	case loss.Restarts:

@@ -58,6 +58,8 @@ func (f *Failover) Summary() string {
 		return "nowhere (no " + f.Needs + ")"
 	case f.Outcome == loss.Promotes:
 		return "promote on " + to
+	case f.Outcome == loss.Follows:
+		return "the next leader"
 	case f.Outcome == loss.Continues:
 		return "other instances"
 	case f.Outcome == loss.Tied:
@@ -123,6 +125,7 @@ func (a *assessment) failover() {
 	obstacles := a.obstacles()
 	a.setups(obstacles)
 	a.networks(obstacles)
+	a.Obstacles = obstacles
 	if a.Analyze == nil || a.res.Maintenance() || len(a.Resources) == 0 || len(clusterNodes(a.res)) < 2 {
 		return
 	}

@@ -50,6 +50,8 @@ type Report struct {
 	Databases []*overview.Database `json:"-"`
 	// Losses is what the loss of each online node would do, if that was worked out.
 	Losses []Loss `json:"losses,omitempty"`
+	// Obstacles are what keeps each node from taking resources over, for previews.
+	Obstacles map[string][]finding.Obstacle `json:"-"`
 	// Unproved says in one line which failovers rest on checks that are missing.
 	Unproved string `json:"unproved,omitempty"`
 	// Until is when time alone may change the report; see [Input.Key].
@@ -187,6 +189,7 @@ func Assess(in Input) (*Report, error) {
 	a.blockedStops()
 	a.silentMembers()
 	a.failover()
+	a.leaders()
 	a.leftoverBans()
 	a.recovery()
 	a.oldPrograms()

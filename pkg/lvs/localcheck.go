@@ -20,6 +20,8 @@ type LocalCheck struct {
 	Interval time.Duration
 	// Failures is how many in a row make a check that has passed fail.
 	Failures int
+	// Follow tells that it is expected to pass on one node only.
+	Follow bool
 }
 
 var usualPorts = map[string]uint16{
@@ -32,13 +34,22 @@ func Words(text string) ([]string, error) { return splitWords(text) }
 
 // ParseLocalCheck reads a check as for a real server, which is 127.0.0.1 at the usual port
 // of the protocol, or "process:NAME". It has the further options interval and failures.
-func ParseLocalCheck(text string) (c LocalCheck, err error) {
+func ParseLocalCheck(text string) (LocalCheck, error) { return parseLocalCheck(text, 2*time.Second) }
+
+// ParseFollowCheck reads a check for --follow. Its default interval is shorter, because clients wait for each new result.
+func ParseFollowCheck(text string) (LocalCheck, error) {
+	c, err := parseLocalCheck(text, time.Second)
+	c.Follow = true
+	return c, err
+}
+
+func parseLocalCheck(text string, interval time.Duration) (c LocalCheck, err error) {
 	head, o, err := parseOptions(text, "interval", "failures", "timeout", "port", "address", "expect", "host", "status", "digest", "method", "login", "database", "tries")
 	if err != nil {
 		return c, err
 	}
 	v := &values{get: o.last}
-	c.Interval, c.Failures = cmp.Or(v.duration("interval", minCheckTime), 2*time.Second), cmp.Or(v.number("failures", 1, 1000), 2)
+	c.Interval, c.Failures = cmp.Or(v.duration("interval", minCheckTime), interval), cmp.Or(v.number("failures", 1, 1000), 2)
 	timeout := cmp.Or(v.duration("timeout", minCheckTime), 3*time.Second)
 	if v.err != nil {
 		return c, v.err
@@ -52,7 +63,7 @@ func ParseLocalCheck(text string) (c LocalCheck, err error) {
 	kind, request, _ := strings.Cut(head, ":")
 	switch kind = strings.ToLower(kind); {
 	case kind == "none":
-		return c, errors.New("to remove the checks, write --check ''")
+		return c, errors.New("to remove it, give the option an empty value, as in --check ''")
 	case kind == string(ProcessCheck) && (strings.TrimSpace(request) == "" || strings.Contains(request, "/") || rest != ""):
 		return c, errors.New("write process:NAME, with the name that ps -e shows, and no options but interval, timeout and failures")
 	case kind == string(ProcessCheck):

@@ -54,13 +54,16 @@ func directorFindings(reports []Report) (out finding.List) {
 	return out
 }
 
-func serviceFindings(views []View) (out finding.List) {
-	name := views[0].Name
-	// Clients get what the holders of the address can give.
-	deciding := slices.DeleteFunc(slices.Clone(views), func(v View) bool { return !v.Holder })
-	if len(deciding) == 0 {
-		deciding = views
+// Deciding returns the views that tell what clients get: those of the holders of the address, or else all.
+func Deciding(views []View) []View {
+	if holders := slices.DeleteFunc(slices.Clone(views), func(v View) bool { return !v.Holder }); len(holders) > 0 {
+		return holders
 	}
+	return views
+}
+
+func serviceFindings(views []View) (out finding.List) {
+	name, deciding := views[0].Name, Deciding(views)
 	if !slices.ContainsFunc(deciding, func(v View) bool { return v.Serves() || v.Pending() }) {
 		if v := deciding[0]; v.Fallback != "" && v.Fault == "" {
 			out = append(out, finding.OnlyFallback.New(name, v.Fallback))

@@ -51,7 +51,7 @@ and promotion scores stay too, unless FILE is a whole CIB of the present version
 				if err != nil {
 					return err
 				}
-				return printPlan(env, live, want, out)
+				return printPlan(ctx, env, live, want, out)
 			})
 		},
 	}
@@ -75,7 +75,7 @@ func NewPlan(live, want *cib.Element, partial bool) (*Plan, error) {
 	return (*Plan)(p), err
 }
 
-func printPlan(env *cli.Env, live, want *cib.Element, out string) error {
+func printPlan(ctx context.Context, env *cli.Env, live, want *cib.Element, out string) error {
 	want, kept := plan.KeepState(live, want, plan.OriginOf(live, want))
 	p, err := plan.New(live, want, false)
 	if err != nil {
@@ -93,8 +93,8 @@ func printPlan(env *cli.Env, live, want *cib.Element, out string) error {
 	for _, f := range p.Findings {
 		fmt.Fprintln(env.Stderr, f)
 	}
-	if out == "" {
-		return nil
+	if err := runner.WarnOfUnfit(ctx, env, live, want, p); err != nil || out == "" {
+		return err
 	}
 	if err := cib.SaveFile(out, cib.New(planTag, planFor, p.For).WithChild(p.Op("").XML)); err != nil {
 		return exitcode.Errorf(exitcode.CantCreate, "cib: the plan is not stored: %w", err)

@@ -86,6 +86,9 @@ func (r *rollback) run(cmd *cobra.Command) error {
 	if err := r.show(change); err != nil {
 		return &exitcode.Exit{Code: exitcode.Of(err), Err: unchanged(err)}
 	}
+	if err := runner.WarnOfUnfit(cmd.Context(), r.env, change.Live, change.Want, r.shown); err != nil { // a rollback is a way out of trouble
+		fmt.Fprintln(r.env.Stderr, "warning:", err)
+	}
 	if err := with(cmd, r.env, func(ctx context.Context, c *client.Client) error {
 		return (&runner.Runner{Env: r.env, DryRun: r.dryRun, Force: r.force}).RefuseHazards(ctx, c, "Rollback to "+r.version, *op)
 	}); err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli/runner"
 	"github.com/quorate/quorate/pkg/cli/source"
+	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/lvs"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
@@ -23,7 +25,7 @@ const (
 )
 
 // AwaitDirectors waits until every director has the current definitions in force and missing, which
-// names what is still to happen, returns "".
+// names what is still to happen and may be nil, returns "".
 func AwaitDirectors(ctx context.Context, c *runner.Runner, missing func([]lvs.Report) string) ([]lvs.Report, error) {
 	begun, printedAt, printed := time.Now(), time.Now(), ""
 	for {
@@ -46,7 +48,10 @@ func AwaitDirectors(ctx context.Context, c *runner.Runner, missing func([]lvs.Re
 		var what string
 		if len(nodes) > 0 {
 			what = "the director on " + nodes[0]
-		} else if what = missing(reports); what == "" {
+		} else if missing != nil {
+			what = missing(reports)
+		}
+		if what == "" {
 			return reports, nil
 		}
 		if time.Since(begun) > c.Timeout {
@@ -58,6 +63,27 @@ func AwaitDirectors(ctx context.Context, c *runner.Runner, missing func([]lvs.Re
 		}
 		time.Sleep(pollEvery)
 	}
+}
+
+// inService fails if a service that is new or defined anew has no real server for its clients; with
+// --force that is a warning.
+func inService(c *runner.Runner, before, after lvs.Setup, reports []lvs.Report) error {
+	var outages []error
+	for _, s := range after.Services {
+		old, own := before.Find(s.Name), Only(s.Name, reports)
+		if reflect.DeepEqual(old, &s) {
+			continue
+		}
+		if slices.ContainsFunc(lvs.Findings(own), func(f finding.Finding) bool { return f.Is(finding.NoRealServer) }) {
+			outages = append(outages, fmt.Errorf("%s has no working real server. The change is stored, and it serves as soon as one passes its check; see quorate lvs status %[1]s", s.Name))
+		}
+	}
+	err := errors.Join(outages...)
+	if err != nil && c.Force {
+		fmt.Fprintln(c.Env.Stderr, "warning:", err)
+		return nil
+	}
+	return err
 }
 
 // runningOn returns the nodes on which a primitive is active.

@@ -236,6 +236,9 @@ func (a *applier) review(ctx context.Context, w *work) (objections []string, err
 		if err := a.show(ctx, w, p); err != nil {
 			return nil, err
 		}
+		for _, text := range p.Warnings {
+			fmt.Fprintln(a.Env.Stderr, "warning:", text)
+		}
 		a.plan = p
 	}
 	for _, s := range w.secrets {
@@ -396,10 +399,13 @@ func (a *applier) finish(ctx context.Context, w *work) (stored bool, err error) 
 	_, err = a.Await(ctx, a.client, p)
 	if after := lvs.Stored(p.Want); err == nil && len(after.Services) > 0 && after.Revision() != lvs.Stored(p.Live).Revision() {
 		var reports []lvs.Report
-		reports, err = AwaitDirectors(ctx, &a.Runner, func([]lvs.Report) string { return "" })
+		if reports, err = AwaitDirectors(ctx, &a.Runner, nil); err != nil {
+			return true, err
+		}
 		for _, line := range lvs.ReportLines(reports) {
 			fmt.Fprintln(a.Env.Stdout, line)
 		}
+		return true, inService(&a.Runner, lvs.Stored(p.Live), after, reports)
 	}
 	return true, err
 }

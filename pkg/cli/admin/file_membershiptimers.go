@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/pkg/cli/runner"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/client/adminapi"
 	"github.com/quorate/quorate/pkg/config/hacf"
@@ -144,6 +145,7 @@ func (s *survey) setTimersOn(ctx context.Context, node string, want adminapi.Tim
 	if err := adminapi.Retry(ctx, func() error { return s.allReady(ctx) }, nil); err != nil {
 		return err
 	}
+	runner.AwaitProbes(ctx, s.env.RunDir)
 	r, err := call(ctx, adminapi.Request{Action: adminapi.Describe})
 	if err == nil && (r.Host == nil || len(want.Unlike(r.Host.Timers())) > 0) {
 		err = fmt.Errorf("the daemon has restarted, but not with %v", want)

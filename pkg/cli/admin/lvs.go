@@ -5,7 +5,6 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -34,14 +33,13 @@ the kernel's table and checks the real servers, and one of them has the address.
 	return c
 }
 
-// holderNews bounds the wait for a director to report an address that has started.
-const holderNews = 3 * time.Second
-
 // changer changes the definitions in the running cluster.
 type changer struct {
 	runner.Runner
-	// setup is what the last change stored.
-	setup lvs.Setup
+	// setup is what the last change stored, in place of before.
+	before, setup lvs.Setup
+	// missing is what a command waits for besides the directors; see [AwaitDirectors].
+	missing func([]lvs.Report) string
 	// notes are printed with the plan of the change.
 	notes []string
 }
@@ -83,7 +81,6 @@ func edited(root *cib.Element, f func(*lvs.Setup) error) (*cib.Element, error) {
 // store makes a change and returns the directors' reports once all have it in force. There
 // are none with --dry-run and --no-wait.
 func (c *changer) store(ctx context.Context, title string, f func(*cib.Element) (*cib.Element, error)) ([]lvs.Report, error) {
-	var placed []string // services whose address is new or changed
 	report, err := c.Run(ctx, func(root *cib.Element) (*edit.Change, error) {
 		want, err := f(root)
 		if err != nil {
@@ -93,15 +90,13 @@ func (c *changer) store(ctx context.Context, title string, f func(*cib.Element) 
 			}
 			return nil, exitcode.Errorf(code, "%w\nNothing was changed.", err)
 		}
-		c.setup = lvs.Stored(want)
+		c.before, c.setup = lvs.Stored(root), lvs.Stored(want)
 		change := &edit.Change{Title: title, Live: root, Want: want, Notes: c.notes, Objections: Objections(ctx, root, want, !c.DryRun && !c.Force)}
-		before := lvs.Stored(root)
-		placed = nil
 		for _, s := range c.setup.Services {
-			old := before.Find(s.Name)
+			old := c.before.Find(s.Name)
 			changed := func(setting string) bool { return old == nil || old.Get(setting) != s.Get(setting) }
 			if virtual, _ := s.Floating(); virtual.IsValid() && slices.ContainsFunc([]string{"address", "nic", "netmask", "floating"}, changed) {
-				change.Subject, placed = lvs.NewEditor(want).Holder(virtual).ID(), append(placed, s.Name)
+				change.Subject = lvs.NewEditor(want).Holder(virtual).ID()
 			}
 		}
 		if c.DryRun {
@@ -112,15 +107,7 @@ func (c *changer) store(ctx context.Context, title string, f func(*cib.Element) 
 	if err != nil || report == nil || len(c.setup.Services) == 0 {
 		return nil, err
 	}
-	begun := time.Now()
-	return AwaitDirectors(ctx, &c.Runner, func(reports []lvs.Report) string {
-		for _, views := range lvs.ByService(reports) {
-			if slices.Contains(placed, views[0].Name) && holders(views) == "" && time.Since(begun) < holderNews {
-				return "the director that has the address"
-			}
-		}
-		return ""
-	})
+	return AwaitDirectors(ctx, &c.Runner, c.missing)
 }
 
 func findService(setup *lvs.Setup, name string) (*lvs.Service, error) {

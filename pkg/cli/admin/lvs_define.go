@@ -122,7 +122,7 @@ connection sync and the kernel settings. It prints what the real servers need.
 		}
 		ch.summarise(args[0], reports)
 		printAdvice(env.Stdout, ch.setup, args[0], reports)
-		return nil
+		return inService(&ch.Runner, ch.before, ch.setup, reports)
 	}
 	return c
 }
@@ -156,7 +156,7 @@ redefines it, --check replaces all checks, and an empty value restores a default
 		if slices.ContainsFunc([]string{"real", "method", "address", "gateway", "anycast"}, c.Flags().Changed) {
 			printAdvice(env.Stdout, ch.setup, args[0], reports)
 		}
-		return nil
+		return inService(&ch.Runner, ch.before, ch.setup, reports)
 	}
 	return c
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
-	"slices"
 	"strconv"
 	"time"
 
@@ -15,6 +14,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/lvs"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
+	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
 // editServer edits a real server of one service, or of all for "".
@@ -119,13 +119,54 @@ func newWeight(env *cli.Env) *cobra.Command {
 }
 
 func newEnable(env *cli.Env) *cobra.Command {
-	c := &cobra.Command{Use: "enable [NAME] SERVER", Short: "put a drained real server back into service", Args: cobra.RangeArgs(1, 2)}
+	c := &cobra.Command{Use: "enable [NAME] SERVER", Short: "put a drained real server back into service", Args: cobra.RangeArgs(1, 2),
+		Long: `enable ends a drain, and returns when the server has passed its check anew and
+gets connections. If --timeout ends first, the server stays enabled, and is used
+as soon as it passes.`}
 	ch := newChanger(env, c)
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		t := targetOf(args)
+		ch.missing = t.returned()
 		return ch.changeServer(cmd.Context(), "Enable "+t.String(), t, false, func(r *lvs.Real) { r.Drained = false })
 	}
 	return c
+}
+
+// standbyPatience is how long the directors without the address may take to agree that a server is up.
+// One that cannot reach it must not hold up a deployment.
+const standbyPatience = 5 * time.Second
+
+// returned waits for a server to be in service; see [AwaitDirectors].
+func (t target) returned() func([]lvs.Report) string {
+	var lastAbsent time.Time
+	return func(reports []lvs.Report) string {
+		what := t.absent(reports, lvs.Deciding)
+		if what != "" || lastAbsent.IsZero() {
+			lastAbsent = time.Now()
+		}
+		if what == "" && time.Since(lastAbsent) < standbyPatience {
+			what = t.absent(reports, func(all []lvs.View) []lvs.View { return all })
+		}
+		return what
+	}
+}
+
+// absent says why one of the chosen directors gives the server no connections, or returns "".
+func (t target) absent(reports []lvs.Report, choose func([]lvs.View) []lvs.View) string {
+	for _, views := range lvs.ByService(Only(t.name, reports)) {
+		for _, v := range choose(views) {
+			for _, r := range v.Servers {
+				switch {
+				case !t.selects(r):
+				case r.Drained:
+					return t.server + ", which somebody has drained again"
+				case r.State != lvs.Up:
+					return fmt.Sprintf("%s to pass the check of %s (%s)", r.Address, v.Name, plain.Line(r.Reason))
+				}
+			}
+		}
+	}
+	return ""
 }
 
 // drainQuiet is how long a server must have no connection: one that is still in its
@@ -173,11 +214,10 @@ restarts until quorate lvs enable.`,
 func (t target) undrained(reports []lvs.Report) string {
 	var open uint32
 	for _, views := range lvs.ByService(Only(t.name, reports)) {
-		held := slices.ContainsFunc(views, func(v lvs.View) bool { return v.Holder })
-		for _, v := range views {
+		for _, v := range lvs.Deciding(views) {
 			for _, r := range v.Servers {
 				switch {
-				case !t.selects(r) || held && !v.Holder:
+				case !t.selects(r):
 				case !r.Drained:
 					return t.server + ", which somebody has enabled again"
 				case v.Protocol == "udp":

@@ -39,9 +39,11 @@ type fault struct {
 func newStatus(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "status [NAME]",
-		Short: "show each real server as each director sees it",
+		Short: "show the state and the connections of each real server",
 		Long: `status covers the services in the CIB and those of every ldirectord that runs on
-a node of the cluster. Connection counts are a few seconds old.`,
+a node of the cluster. Each real server has a row, as the director with the address
+sees it, and a further one for directors that disagree. Connection counts are a
+few seconds old.`,
 		Args: cobra.MaximumNArgs(1),
 	}
 	asJSON := c.Flags().Bool("json", false, "print data instead of text")
@@ -113,29 +115,42 @@ func (s status) print(out io.Writer) error {
 	}
 	for _, views := range lvs.ByService(s.Directors) {
 		fmt.Fprintf(w, "%s: %s%s\n  SERVER\tDIRECTOR\tSTATE\tWEIGHT\tACTIVE\tINACTIVE\tREASON\n", views[0].Name, views[0].Key(), holders(views))
-		var rows []string
-		for _, v := range views {
-			for _, r := range v.Servers {
-				rows = append(rows, fmt.Sprintf("  %s\t%s\t%s\t%d\t%d\t%d\t%s\n", r.Address, v.Node, r.Condition(), r.Weight, r.Active, r.Inactive, cmp.Or(plain.Line(r.Reason), "-")))
-			}
+		for _, r := range lvs.Rows(views) {
+			fmt.Fprintf(w, "  %s\t%s\t%s\t%d\t%d\t%d\t%s\n", r.Address, strings.Join(r.Nodes, " "), r.Condition(), r.Weight, r.Active, r.Inactive, cmp.Or(plain.Line(r.Reason), "-"))
 		}
-		slices.Sort(rows)
-		fmt.Fprintln(w, strings.Join(rows, ""))
+		fmt.Fprintln(w)
 	}
+	var details []string
+	nodes := map[string][]string{}
 	for _, r := range s.Directors {
-		detail := "no connection sync"
-		if r.Source != lvs.Source {
-			detail = "configured by " + r.Source
-		} else if r.Sync != "" {
-			detail = "connection sync over " + r.Sync
+		detail := describeDirector(r)
+		if nodes[detail] == nil {
+			details = append(details, detail)
 		}
-		if r.NotReady != "" {
-			detail += "; not ready for a planned move: " + plain.Line(r.NotReady)
+		nodes[detail] = append(nodes[detail], r.Node)
+	}
+	for _, detail := range details {
+		who := "All directors"
+		if len(details) > 1 {
+			who = "On " + strings.Join(nodes[detail], ", ")
 		}
-		fmt.Fprintf(w, "Director %s: %s, %s\n", r.Node, r.Backend, detail)
+		fmt.Fprintf(w, "%s: %s\n", who, detail)
 	}
 	for _, d := range s.defined {
 		printDeviations(w, d, s.Directors)
 	}
 	return w.Flush()
+}
+
+func describeDirector(r lvs.Report) string {
+	detail := "no connection sync"
+	if r.Source != lvs.Source {
+		detail = "configured by " + r.Source
+	} else if r.Sync != "" {
+		detail = "connection sync over " + r.Sync
+	}
+	if r.NotReady != "" {
+		detail += "; not ready for a planned move: " + r.NotReady
+	}
+	return plain.Line(r.Backend + ", " + detail)
 }

@@ -89,9 +89,13 @@ the configuration gives it one. After a crash its takeover waits that long,
 unless a fence device is faster.
 
 A CHECK is process:NAME, or one of "quorate lvs add" that each node makes of
-127.0.0.1. It also takes interval=2s, timeout=3s and failures=2. The notify
-PROGRAM gets the arguments NAME and gain, loss, fault or stop.`,
+127.0.0.1. It also takes interval=2s, timeout=3s and failures=2. --check is
+for a service that works on every node. --follow is for one that elects a leader
+itself, such as Patroni: its check passes on one node only, and runs every second.
+
+The notify PROGRAM gets the arguments NAME and gain, loss, fault or stop.`,
 		Example: `  quorate resource add front IPaddr ip=192.0.2.9 --check process:haproxy
+  quorate resource add writer IPaddr ip=192.0.2.8 --follow 'http:/primary port=8008'
   quorate resource add vip IPaddr ip=192.0.2.10 --group web --prefer n1
   quorate resource add nginx systemd:nginx --group web
   quorate resource add app systemd:app --with vip --after vip`}

@@ -30,6 +30,7 @@ func (o optionalText) String() string {
 func bindServing(c *cobra.Command, d *edit.Definition) {
 	f := c.Flags()
 	f.StringArrayVar(&d.Checks, "check", nil, "run only on nodes that pass this `CHECK`, such as process:haproxy or 'http:/health port=8080'")
+	f.Var(optionalText{&d.Follow}, "follow", "run on the one node that passes this `CHECK`, such as 'http:/primary port=8008'")
 	f.Var(optionalText{&d.Notify}, "notify", "run this `PROGRAM` on each node that gains or loses the resource")
 	f.Var(optionalText{&d.Failback}, "failback", "when to move back to the preferred node: `never|DELAY`")
 	f.Var(optionalText{&d.WithoutQuorum}, "without-quorum", "what a node without quorum does with an address that guards no data: `serve|stop`")
@@ -39,7 +40,7 @@ func bindServing(c *cobra.Command, d *edit.Definition) {
 // result may not run the resource, so making both changes at once would stop it.
 func define(ctx context.Context, r *runner.Runner, req edit.Request) (*health.Report, error) {
 	whole := func(root *cib.Element) (*edit.Change, error) { return req.Change(ctx, root, &r.Catalog, time.Now()) }
-	if len(req.Checks) == 0 {
+	if len(req.Checks) == 0 && req.Follow == nil {
 		return r.Run(ctx, whole)
 	}
 	if r.DryRun {

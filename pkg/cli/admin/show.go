@@ -54,15 +54,17 @@ func newResourceShow(env *cli.Env) *cobra.Command {
 					out[kind][p.Name] = edit.Masker().Value(p.Name, p.Value)
 				}
 			}
-			for _, p := range edit.Checks(root, e.ID()) {
-				if out["check"] == nil {
-					out["check"] = map[string]string{}
+			for kind, follow := range map[string]bool{"check": false, "follow": true} {
+				for _, p := range edit.Checks(root, e.ID(), follow) {
+					if out[kind] == nil {
+						out[kind] = map[string]string{}
+					}
+					out[kind][p.Name] = edit.Masker().Value(p.Name, p.Value)
 				}
-				out["check"][p.Name] = edit.Masker().Value(p.Name, p.Value)
 			}
 			return out, nil
 		}, func(w io.Writer, s settings) {
-			for _, kind := range []string{"parameter", "meta", "op", "check"} {
+			for _, kind := range []string{"parameter", "meta", "op", "check", "follow"} {
 				for _, name := range slices.Sorted(maps.Keys(s[kind])) {
 					fmt.Fprintf(w, "%s\t%s=%s\n", kind, name, plain.Line(s[kind][name]))
 				}

@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/pkg/edit"
 	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
+	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
 type stopper struct {
@@ -70,7 +71,7 @@ func (s stopper) run(ctx context.Context) error {
 	}
 	careful := !s.all && !s.force
 	if careful {
-		if err := keepsWrites(ctx, c, in); err != nil {
+		if err := s.keepsWrites(ctx, c, in); err != nil {
 			return err
 		}
 	}
@@ -104,15 +105,22 @@ func (s stopper) run(ctx context.Context) error {
 	return s.unconfirmed(others)
 }
 
-// keepsWrites refuses a stop that would replace a primary with a replica that does not replicate.
-func keepsWrites(ctx context.Context, c *client.Client, in health.Input) error {
+// keepsWrites refuses a stop that would replace a primary with a replica that does not replicate,
+// and warns of other resources that would not work afterwards.
+func (s stopper) keepsWrites(ctx context.Context, c *client.Client, in health.Input) error {
 	change, err := edit.Request{Do: edit.Standby, Node: in.Local.Node}.Change(ctx, in.Root, nil, time.Now())
 	if err != nil {
 		return nil // a node that is not in the configuration runs nothing
 	}
 	p := &edit.Proposal{Change: change}
-	p.Plan, _ = plan.Preview(change.Live, change.Want, true) // a configuration that cannot be read must not prevent the stop
-	if err := p.CheckSwitchovers(ctx, c); err != nil || len(p.Objections) == 0 {
+	if p.Plan, _ = plan.Preview(change.Live, change.Want, true); p.Plan != nil { // a configuration that cannot be read must not prevent the stop
+		p.Warnings = p.StrandedFollowers(p.Plan.Result) // the machine may be shutting down
+	}
+	err = p.CheckFitness(ctx, c)
+	for _, text := range p.Warnings {
+		fmt.Fprintln(s.env.Stderr, "warning:", plain.Line(text))
+	}
+	if err != nil || len(p.Objections) == 0 {
 		return err
 	}
 	return exitcode.Errorf(exitcode.Unsafe, "refused: %s; or use --force", strings.Join(p.Objections, "\n  "))

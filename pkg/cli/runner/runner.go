@@ -221,7 +221,21 @@ func (r *Runner) Review(ctx context.Context, c *client.Client, p *edit.Proposal)
 	return err
 }
 
+// WarnOfUnfit is for the plans that are no proposals: it says which of their steps lead to an unfit node.
+func WarnOfUnfit(ctx context.Context, env *cli.Env, live, want *cib.Element, steps *plan.Plan) error {
+	c, err := client.Dial(env.RunDir)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	p := &edit.Proposal{Change: &edit.Change{Live: live, Want: want}, Plan: steps}
+	err = p.CheckFitness(ctx, c)
+	(&Runner{Env: env}).warn(append(p.Objections, p.Warnings...))
+	return err
+}
+
 func (r *Runner) printNotes(p *edit.Proposal) {
+	r.warn(p.Warnings)
 	for _, text := range p.Notes {
 		fmt.Fprintln(r.Env.Stdout, text)
 	}

@@ -46,6 +46,7 @@ func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 	journal := edit.NewJournal(p, ids)
 	fresh := map[health.Failure]bool{}
 	var failures map[string][]health.Failure
+	lastBusy := begun
 	for quiet := 0; quiet < settleLooks; {
 		look := time.Now()
 		root, err := c.Document(ctx)
@@ -57,6 +58,9 @@ func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 			return nil, err
 		}
 		maps.Copy(ids, p.Occupants(res))
+		if !r.partial {
+			maps.Copy(ids, p.Consequences(root, initial, res))
+		}
 		for _, op := range journal.Read(root) {
 			progress(op.String())
 		}
@@ -110,6 +114,11 @@ func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 			}
 			ops = unjoined(st)
 		}
+		if len(ops) > 0 {
+			lastBusy = look
+		} else if look.Sub(lastBusy) < directorNews {
+			ops = outdatedReports(root, res, ids)
+		}
 		switch quiet++; {
 		case len(ops) == 0:
 		case time.Since(begun) > r.Timeout:
@@ -138,17 +147,17 @@ func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 	return report, nil
 }
 
-// dueProbes returns the probes on the nodes that are to be vacated. After a restart of the daemon or a
+// dueProbes returns the probes on some nodes. After a restart of the daemon or a
 // refresh, the status shows nothing there until they have ended.
-func dueProbes(res *pengine.Result, vacates func(node string) bool) (ops []string) {
+func dueProbes(res *pengine.Result, on func(node string) bool) (ops []string) {
 	for _, a := range res.Graph.Actions {
-		if a.Primitive != nil && vacates(a.Node) && strings.HasSuffix(a.Key, "_monitor_0") {
+		if a.Primitive != nil && on(a.Node) && strings.HasSuffix(a.Key, "_monitor_0") {
 			ops = append(ops, fmt.Sprintf("the probe of %s on %s", a.Primitive.ID, a.Node))
 		}
 	}
 	for _, instances := range health.Primitives(res) { // the plan leaves out a probe that is under way
 		for _, node := range instances[0].ForgottenOn() {
-			if vacates(node) {
+			if on(node) {
 				ops = append(ops, fmt.Sprintf("the probe of %s on %s", instances[0].XMLID(), node))
 			}
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/runner"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/client/adminapi"
 	"github.com/quorate/quorate/pkg/edit/hazard"
@@ -164,7 +165,11 @@ func (c *cluster) restart(ctx context.Context, node string) error {
 	if err := adminapi.RestartMember(ctx, node, call); err != nil {
 		return err
 	}
-	return c.await(ctx, node+" to rejoin", func() bool { return c.status.View.Has(node) })
+	if err := c.await(ctx, node+" to rejoin", func() bool { return c.status.View.Has(node) }); err != nil {
+		return err
+	}
+	runner.AwaitProbes(ctx, c.env.RunDir)
+	return nil
 }
 
 // nodeEntry returns the <node> of a name, or nil.

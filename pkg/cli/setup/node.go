@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/runner"
 	"github.com/quorate/quorate/pkg/client/adminapi"
 	"github.com/quorate/quorate/pkg/config/hacf"
 	"github.com/quorate/quorate/pkg/sys/bounded"
@@ -112,6 +113,7 @@ func (c *cluster) add(ctx context.Context, arg string, arbiter bool) error {
 	}
 	c.report(name)
 	if c.status.View.Has(name) {
+		runner.AwaitProbes(ctx, c.env.RunDir)
 		c.say("%s is a member.", name)
 		return nil
 	}

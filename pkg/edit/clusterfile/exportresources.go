@@ -117,11 +117,11 @@ func (x *exporter) shortResource(top *cib.Element, entries map[string]*value) (l
 			made[top.ID()], meta = x.withMeta(block(), others), append(meta, own...)
 		}
 		d.Clone, d.Promotable = false, false
-		made[p.ID()] = x.withMeta(v, meta)
+		made[p.ID()] = x.withMeta(v, x.withoutGenerated(p, meta))
 		list, names.items = append(list, field{name: p.ID(), value: v}), append(names.items, text(p.ID()))
 	}
 	if d.Group != "" {
-		made[d.Group] = x.withMeta(block().set("members", names), edit.Pairs(inner, "meta_attributes"))
+		made[d.Group] = x.withMeta(block().set("members", names), x.withoutGenerated(inner, edit.Pairs(inner, "meta_attributes")))
 		list = append(list, field{name: d.Group, value: made[d.Group]})
 	}
 	if top != inner {
@@ -246,6 +246,13 @@ func (x *exporter) cloneMeta(clone, first *cib.Element, d edit.Definition, liste
 	return own, others
 }
 
+// withoutGenerated drops from the meta attributes of a resource the stickiness that the key follow stands for.
+func (x *exporter) withoutGenerated(e *cib.Element, meta []edit.Pair) []edit.Pair {
+	return slices.DeleteFunc(meta, func(p edit.Pair) bool {
+		return x.serving && p.Name == "resource-stickiness" && edit.FollowOf(x.root, e).Check != ""
+	})
+}
+
 // withMeta adds meta attributes to an entry, with the keys that stand for some of them.
 func (x *exporter) withMeta(v *value, meta []edit.Pair) *value {
 	keys := block()
@@ -276,8 +283,8 @@ func (x *exporter) constraints(w *written) {
 			continue
 		}
 		p, ok := edit.PlacementOf(x.root, c)
-		if check := edit.CheckOf(x.root, c); x.serving && check != "" && check != inCIB {
-			p, ok = edit.Placement{Resource: c.Get("rsc"), Word: "check", Target: check}, true
+		if check, found := edit.CheckOf(x.root, c); x.serving && found && check.Target != inCIB {
+			p, ok = check, true
 		}
 		if v := w.entries[p.Resource]; ok && v != nil {
 			list := texts(append(v.get(p.Word).strings(), p.Target)...)

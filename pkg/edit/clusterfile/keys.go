@@ -54,6 +54,7 @@ func resourceKeys() []key {
 		{"clone", "run it on every node", aTruth},
 		{"promotable", "run it on every node, and promote one", aTruth},
 		{"check", "run only on nodes that pass these checks", someText},
+		{"follow", "run on the one node that passes this check, such as the leader of a database", aText},
 		{"notify", "a program to run on each node that gains or loses it", aText},
 		{"failback", "when to move back to the preferred node: never, or a delay", aText},
 		{"without-quorum", "what a node without quorum does with an address", &shape{text: true, words: []string{"serve", "stop"}}},

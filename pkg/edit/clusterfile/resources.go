@@ -68,7 +68,7 @@ func (b *builder) resources(root *cib.Element) *cib.Element {
 	}
 	done := map[string]bool{}
 	for _, e := range entries {
-		if v := e.get("failback"); v != nil && len(b.list) == 0 {
+		if v := cmp.Or(e.get("failback"), e.get("follow")); v != nil && len(b.list) == 0 {
 			objections, notes, err := draft.Failback(e.name, done)
 			if b.remark(e, objections, notes); err != nil {
 				b.fail(v.line, e.name, err)
@@ -269,6 +269,7 @@ func (b *builder) relate(draft *edit.Draft, root *cib.Element, e entry) {
 		}
 		return ids
 	}
+	stickiness := slices.DeleteFunc(pairsOf(e.get("meta")), func(p edit.Pair) bool { return p.Name != "resource-stickiness" })
 	for _, f := range e.fields {
 		var d edit.Definition
 		switch f.name {
@@ -286,8 +287,10 @@ func (b *builder) relate(draft *edit.Draft, root *cib.Element, e entry) {
 			d.After = others(f.value)
 		case "check":
 			d.Checks = f.strings()
+		case "follow":
+			d.Follow, d.Meta = &f.text, stickiness
 		case "failback":
-			d.Failback, d.Meta = &f.text, slices.DeleteFunc(pairsOf(e.get("meta")), func(p edit.Pair) bool { return p.Name != "resource-stickiness" })
+			d.Failback, d.Meta = &f.text, stickiness
 		default:
 			if e.get("agent") != nil || !b.amendment(&d, e, f) {
 				continue

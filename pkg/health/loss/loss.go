@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pengine/simulate"
+	"github.com/quorate/quorate/pkg/config/plan"
 	"github.com/quorate/quorate/pkg/finding"
 )
 
@@ -50,6 +51,7 @@ type Outcome string
 const (
 	Moves     Outcome = "moves"     // it is started on other nodes
 	Promotes  Outcome = "promotes"  // another instance is promoted
+	Follows   Outcome = "follows"   // it goes to the node on which the check that it follows passes next
 	Continues Outcome = "continues" // its other instances go on
 	Restarts  Outcome = "restarts"  // it is stopped and started where it is
 	Tied      Outcome = "tied"      // it stops or stays unpromoted, as the configuration demands
@@ -76,6 +78,8 @@ func (e Effect) Fails() bool {
 
 // Analyze works out the loss of each online node.
 func Analyze(in Input) (*Analysis, error) {
+	follows := plan.Follows(in.Root)
+	in.Root = withoutFollows(in.Root, follows)
 	res, err := schedule(in.Root, in.Now, false)
 	if err != nil {
 		return nil, err
@@ -89,6 +93,9 @@ func Analyze(in Input) (*Analysis, error) {
 		l, err := c.lose(n)
 		if err == nil {
 			err = c.redirect(l)
+		}
+		if err == nil && len(follows) > 0 {
+			err = c.markFollowers(follows, l)
 		}
 		if err != nil {
 			return nil, err

@@ -74,6 +74,9 @@ type server struct {
 	held bool
 	// drained tells that it gets no new connections.
 	drained bool
+	// returning tells that it was out of use and has not been checked since. It has probably been
+	// restarted meanwhile, and a failure takes some checks to show.
+	returning bool
 	// adopted tells that it served before this daemon knew it; see [Machine.adopt].
 	adopted bool
 	// placed tells that the kernel had it, and removed that somebody took it away; see
@@ -86,7 +89,7 @@ type server struct {
 }
 
 // serves reports whether the server takes new connections.
-func (r *server) serves() bool { return (r.up || r.adopted && !r.known) && !r.drained }
+func (r *server) serves() bool { return (r.up || r.adopted && !r.known) && !r.drained && !r.returning }
 
 // hasCheck reports whether the server's state depends on a check.
 func (r *server) hasCheck() bool { return r.of.Mode == ldirectord.Checked && r.Check.Kind != "" }
@@ -174,6 +177,9 @@ func (r *server) inherit(o *server) {
 	if r.Check == o.Check {
 		r.asked = o.asked
 	}
+	if r.of.Drained != nil && r.hasCheck() && r.up && !r.drained && r.Weight > 0 { // a file has no drains
+		r.returning = o.returning || o.drained || o.Weight == 0
+	}
 }
 
 // serviceName names a service in the log.
@@ -239,18 +245,23 @@ func (m *Machine) Result(spec probe.Spec, o probe.Outcome, now time.Time) {
 		if f := r.of.MonitorFile; f != "" {
 			m.out.Monitor = append(m.out.Monitor, Line{f, monitorLine(r, now)})
 		}
-		if o.Err == nil {
+		returning := r.returning
+		if r.returning = false; o.Err == nil {
 			if r.failures > 0 && r.up {
 				m.log("Resetting soft failure count: %s (%s)", r.Addr, r.of.name)
 			}
 			r.failures = 0
 			m.weigh(r, o)
-		} else if r.failures++; r.failures < r.of.Failures && r.up {
+		} else if r.failures++; r.failures < r.of.Failures && r.up && !returning {
 			m.log("Soft failure real server: %s (%s) (%d of %d): %s", r.Addr, r.of.name, r.failures, r.of.Failures, r.why)
 			continue
 		}
 		if !r.held {
 			m.set(r, o.Err == nil, now)
+		}
+		if returning {
+			m.out.Changed = true
+			m.balance(r.of)
 		}
 	}
 }

@@ -39,6 +39,7 @@ func (m *Machine) report(actual ipvs.Table) []lvs.ServiceReport {
 			d := counted[s.key][r.Addr]
 			x := lvs.ServerReport{Address: r.Addr.String(), State: lvs.Unknown, Drained: r.drained || r.held, Active: d.Active, Inactive: d.Inactive}
 			switch {
+			case r.returning:
 			case r.up:
 				x.State, x.Since = lvs.Up, r.since.Unix()
 			case r.known:

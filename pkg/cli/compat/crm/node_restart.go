@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/runner"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/config/configcheck"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
@@ -82,13 +83,14 @@ func restart(ctx context.Context, env *cli.Env) error {
 }
 
 // restarted waits for the daemon that follows the one of that status, and for
-// its lease and quorum if that one had them.
+// its lease and quorum if that one had them, and for its probes.
 func restarted(ctx context.Context, env *cli.Env, old *client.Status) (*client.Status, error) {
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
 	for {
 		s, err := client.StatusAt(ctx, env.RunDir)
 		if err == nil && !s.Started.Equal(old.Started) && (s.Lease.Valid || !old.Lease.Valid) && (s.View.Quorum || !old.View.Quorum) {
+			runner.AwaitProbes(ctx, env.RunDir)
 			return s, nil
 		}
 		select {

@@ -1,0 +1,97 @@
+package edit
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/finding"
+	"github.com/quorate/quorate/pkg/health"
+)
+
+// arrival is the start or promotion of a primitive on a node.
+type arrival struct {
+	resource, node string
+	promotes       bool
+	// replaces tells that the resource gives up that role on another node for it.
+	replaces bool
+}
+
+// CheckFitness compares a plan with what the nodes have found in their readiness checks, of which the
+// scheduler knows nothing. Every preview uses it. See [Proposal.judge].
+func (p *Proposal) CheckFitness(ctx context.Context, c *client.Client) error {
+	planned, err := p.ownArrivals()
+	if err != nil || len(planned) == 0 {
+		return err
+	}
+	report, err := health.Glance(ctx, c)
+	if err != nil {
+		return fmt.Errorf("asking whether the nodes are fit: %w", err)
+	}
+	p.judge(planned, report.Obstacles)
+	return nil
+}
+
+// judge objects if a change that must not take anything down trades a working node for an unfit one, and
+// to any switchover to a replica that does not replicate: an agent cannot tell that from a failover.
+// Other obstacles are warnings, so that a node can always be taken out of service.
+func (p *Proposal) judge(planned []arrival, obstacles map[string][]finding.Obstacle) {
+	for _, a := range planned {
+		for _, o := range obstacles[a.node] {
+			if o.Resource != a.resource || o.HindersPromotion() && !a.promotes {
+				continue
+			}
+			to, text := &p.Warnings, fmt.Sprintf("%s would go to %s, which is unfit for it: %s", a.resource, a.node, o.Text)
+			switch {
+			case a.replaces && o.Cause == finding.NotReplicating:
+				to, text = &p.Objections, fmt.Sprintf("%s. Its promotion could lose acknowledged writes; repair it and run quorate doctor, or move %s to another node", text, a.resource)
+			case a.replaces && p.Guarded:
+				to, text = &p.Objections, text+"; after a repair, quorate doctor checks it again"
+			}
+			if !slices.Contains(*to, text) {
+				*to = append(*to, text)
+			}
+		}
+	}
+}
+
+// ownArrivals leaves out those that the cluster is about to make without the change, and the resources
+// that are new or get other parameters: no node has checked those.
+func (p *Proposal) ownArrivals() ([]arrival, error) {
+	if p.Plan == nil {
+		return nil, nil
+	}
+	planned := slices.DeleteFunc(arrivals(p.Plan.Result), func(a arrival) bool {
+		old, err := Find(p.Live, a.resource)
+		now, _ := Find(p.Want, a.resource)
+		return err != nil || !a.promotes && !slices.Equal(Pairs(old, "instance_attributes"), Pairs(cmp.Or(now, old), "instance_attributes"))
+	})
+	if len(planned) == 0 {
+		return nil, nil
+	}
+	anyway, err := pengine.Schedule(p.Live, p.Plan.Result.Now, pengine.Options{LocalOnly: true})
+	if err != nil {
+		return nil, err
+	}
+	due := arrivals(anyway)
+	return slices.DeleteFunc(planned, func(a arrival) bool { return slices.Contains(due, a) }), nil
+}
+
+func arrivals(res *pengine.Result) (out []arrival) {
+	left := map[[2]string][]string{} // nodes, by resource and operation
+	for _, a := range res.Graph.Actions {
+		key := [2]string{primitiveOf(a), a.Operation}
+		left[key] = append(left[key], a.Node)
+	}
+	opposite := map[string]string{"start": "stop", "migrate_from": "stop", "promote": "demote"}
+	for _, a := range res.Graph.Actions {
+		if id := primitiveOf(a); id != "" && opposite[a.Operation] != "" {
+			elsewhere := slices.ContainsFunc(left[[2]string{id, opposite[a.Operation]}], func(node string) bool { return node != a.Node })
+			out = append(out, arrival{id, a.Node, a.Operation == "promote", elsewhere})
+		}
+	}
+	return out
+}
