@@ -35,6 +35,8 @@ type rollback struct {
 	shown *plan.Plan
 	// stopped: the step that stops resources has been stored.
 	stopped bool
+	// stored is the change that was made, if it has a plan.
+	stored *changes.Proposal
 }
 
 func newRollback(env *cli.Env) *cobra.Command {
@@ -43,7 +45,8 @@ func newRollback(env *cli.Env) *cobra.Command {
 		Use:   "rollback VERSION",
 		Short: "make the configuration what it was, as a new version",
 		Long: `rollback shows the differences and what would start, stop or move, and then makes
-the change. A running resource that VERSION lacks is stopped first, in order.
+the change and waits for its outcome. A running resource that VERSION lacks is
+stopped first, in order.
 
 The cluster keeps its nodes. Standby, maintenance, temporary moves, drained servers
 and promotion scores stay as they are.`,
@@ -57,7 +60,7 @@ and promotion scores stay as they are.`,
 	c.Flags().StringVar(&r.why, "why", "", "the reason, which the log shows")
 	c.Flags().BoolVarP(&r.dryRun, "dry-run", "n", false, "show the change and what the cluster would do; change nothing")
 	c.Flags().BoolVar(&r.force, "force", false, "go on if the old configuration is unsafe now, or if checks that come back fail")
-	c.Flags().DurationVar(&r.stopTimeout, "timeout", 10*time.Minute, "how long to wait for resources to stop before they are removed")
+	c.Flags().DurationVar(&r.stopTimeout, "timeout", 10*time.Minute, "how long to wait for resources to stop before they are removed, and for the outcome")
 	return c
 }
 
@@ -110,8 +113,22 @@ func (r *rollback) run(cmd *cobra.Command) error {
 	switch {
 	case err == nil:
 		fmt.Fprintf(r.env.Stdout, "Rolled back to %s. To undo: %s\n", r.version, undo)
+		return with(cmd, r.env, r.await)
 	case r.stopped:
 		return fmt.Errorf("%w\nThe step that stops resources was stored. Repeat the command, or undo that step: %s", err, undo)
+	}
+	return err
+}
+
+// await waits for the cluster to carry the rollback out. With --force, what fails is only a warning.
+func (r *rollback) await(ctx context.Context, c *client.Client) error {
+	if r.stored == nil {
+		return nil
+	}
+	_, err := (&runner.Runner{Env: r.env, Timeout: r.stopTimeout}).Await(ctx, c, r.stored)
+	if err != nil && r.force {
+		fmt.Fprintln(r.env.Stderr, "warning:", err)
+		return nil
 	}
 	return err
 }
@@ -252,6 +269,9 @@ func (r *rollback) store(ctx context.Context, c *client.Client) error {
 	}
 	if err := sendEdit(ctx, r.env, c, *op); err != nil {
 		return err
+	}
+	if p, _ := plan.Preview(change.Live, change.Want, false); p != nil { // one that cannot be scheduled has nothing to wait for
+		r.stored = &changes.Proposal{Change: change, Plan: p}
 	}
 	if left := stops(change); left != nil {
 		fmt.Fprintf(r.env.Stderr, "warning: %s: not done before the removal; see quorate status\n", left.Title)

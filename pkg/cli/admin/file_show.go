@@ -12,7 +12,9 @@ import (
 	"github.com/quorate/quorate/pkg/config/plan"
 	"github.com/quorate/quorate/pkg/edit"
 	"github.com/quorate/quorate/pkg/edit/clusterfile"
+	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/lvs"
 	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
@@ -73,6 +75,11 @@ func (a *applier) warnOfFailures(live *cib.Element) error {
 	for _, instances := range health.Primitives(res) {
 		if r := health.Describe(instances); r.State != health.Running && r.State != health.Disabled && r.State != health.Unmanaged {
 			fmt.Fprintf(a.Env.Stderr, "warning: %s is %s; see quorate why %[1]s\n", r.ID, r.State)
+		}
+	}
+	for _, f := range lvs.Findings(lvs.ReadReports(live)) {
+		if f.Is(finding.NoRealServer) {
+			fmt.Fprintf(a.Env.Stderr, "warning: %s; see quorate lvs status\n", plain.Line(f.Text))
 		}
 	}
 	return nil

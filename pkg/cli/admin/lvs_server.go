@@ -113,7 +113,12 @@ func newWeight(env *cli.Env) *cobra.Command {
 		if err != nil || n < 0 || n > lvs.MaxWeight {
 			return exitcode.Errorf(exitcode.Usage, "weight %q is not a number from 0 to %d", text, lvs.MaxWeight)
 		}
-		return ch.changeServer(cmd.Context(), fmt.Sprintf("Set the weight of %s to %d", t, n), t, n == 0, func(r *lvs.Real) { r.Weight = n })
+		return ch.changeServer(cmd.Context(), fmt.Sprintf("Set the weight of %s to %d", t, n), t, n == 0, func(r *lvs.Real) {
+			if r.Weight == 0 && n > 0 && !r.Drained {
+				ch.missing = t.returned()
+			}
+			r.Weight = n
+		})
 	}
 	return c
 }
