@@ -70,6 +70,9 @@ func newTrack() *standard {
 	}
 }
 
+// TrackErrorPrefix and the name of a tracked attribute name another one, with the error by which it last became "failed".
+const TrackErrorPrefix = "#error-"
+
 // A pass outlasts a stop for a moment. Track stops as soon as the lease ends, and if that
 // returns before a takeover, the resources that need the pass are to stay where they are.
 const passLingers, atOnce = "10s", "0s"
@@ -132,6 +135,9 @@ func track(ctx context.Context, c *request, state string) error {
 		// A failed monitor would take the resources that need this check from a healthy node.
 		c.info("results cannot be counted, so each one decides: %v", err)
 		value = result
+	}
+	if err != nil && value == "failed" && !strings.HasPrefix(state, value) && c.str("check") != steadyCheck && c.SetAttribute != nil {
+		c.SetAttribute(TrackErrorPrefix+c.str("name"), fmt.Sprintf("%.200s", strings.Join(strings.Fields(err.Error()), " ")))
 	}
 	c.setTracked(value, atOnce)
 	return nil

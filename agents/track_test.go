@@ -23,12 +23,31 @@ func TestTrack(t *testing.T) {
 	}
 }
 
+func TestTrackPublishesItsErrorOnce(t *testing.T) {
+	var errs []string
+	env := Env{Instance: "t", RunDir: t.TempDir(), Params: map[string]string{"name": "a", "interface": "no-such-nic"}, SetAttribute: func(name, value string) {
+		if name == TrackErrorPrefix+"a" {
+			errs = append(errs, value)
+		}
+	}}
+	for _, action := range []string{"start", "monitor"} {
+		newTrack().Run(t.Context(), action, env)
+	}
+	if got := fmt.Sprint(errs); got != "[interface no-such-nic is missing, down or without carrier]" {
+		t.Error(got)
+	}
+}
+
 func TestTrackAfterPause(t *testing.T) {
 	dir := t.TempDir()
 	once := filepath.Join(dir, "once")
 	for script, want := range map[string]string{"true": "ok", "false": "failed", fmt.Sprintf("test -e %s || ! touch %[1]s", once): "ok"} {
 		var got []string
-		env := Env{Instance: "t", RunDir: dir, SetAttribute: func(_, value string) { got = append(got, value) },
+		env := Env{Instance: "t", RunDir: dir, SetAttribute: func(name, value string) {
+			if name == "a" {
+				got = append(got, value)
+			}
+		},
 			Params: map[string]string{"name": "a", "script": script, "fall": "3", "CRM_meta_interval": "2000"}}
 		if err := writeState(stateFile(&env, "Track"), "ok 0 1"); err != nil { // a pass from the time of the boot
 			t.Fatal(err)

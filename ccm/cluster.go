@@ -113,6 +113,8 @@ type PeerStatus struct {
 	Version int
 	// Unfit: it says that it cannot do a DC's work, for its disk is full.
 	Unfit bool `json:",omitempty"`
+	// Late: it is not dead yet, but nothing has come from it for warntime.
+	Late bool `json:",omitempty"`
 	// Left: its last daemon has said that it ends.
 	Left bool `json:",omitempty"`
 	// HeardBy are the other nodes that say they hear it, sorted.
@@ -127,6 +129,17 @@ type PeerStatus struct {
 	Outdated bool `json:",omitempty"`
 	// Twin is the address of a second machine with its name, which is ignored.
 	Twin string `json:",omitempty"`
+}
+
+// Silence is how long ago the last frame came in on any link, negative if never.
+func (p PeerStatus) Silence() time.Duration {
+	least := time.Duration(-1)
+	for _, l := range p.Links {
+		if l.Silence >= 0 && (least < 0 || l.Silence < least) {
+			least = l.Silence
+		}
+	}
+	return least
 }
 
 // Replica is the state machine that the cluster replicates: the configuration

@@ -42,6 +42,20 @@ func (v Voters) Votes(in func(name string) bool) (have, total int) {
 	return have, total
 }
 
+// Tally says how many of the voters are in, and how many make a majority. It counts nodes, unless the weights decide otherwise.
+func (v Voters) Tally(in func(name string) bool) (text string, needed int) {
+	have, total := v.Votes(in)
+	names := v.Names()
+	slices.SortFunc(names, func(a, b string) int { return v[a].Weight - v[b].Weight })
+	needed = len(names)/2 + 1
+	lightestMajority, _ := v.Votes(func(name string) bool { return slices.Index(names, name) < needed })
+	heaviestMinority, _ := v.Votes(func(name string) bool { return slices.Index(names, name) > len(names)-needed })
+	if 2*lightestMajority <= total || 2*heaviestMinority > total {
+		return fmt.Sprintf("%d of %d votes", have, total), total/2 + 1
+	}
+	return fmt.Sprintf("%d of %d nodes", len(slices.DeleteFunc(names, func(name string) bool { return !in(name) })), len(v)), needed
+}
+
 // clone returns a copy.
 func (v Voters) clone() Voters { return maps.Clone(v) }
 
@@ -110,13 +124,13 @@ func (q Quorum) Sentence(v Voters, in func(name string) bool) string {
 			missing = append(missing, name)
 		}
 	}
-	s := fmt.Sprintf("%d of %d votes", have, total)
+	s, needed := v.Tally(in)
 	if len(missing) > 0 {
 		s += " (without " + strings.Join(missing, ", ") + ")"
 	}
 	switch {
 	case !q.Has(v, in):
-		return fmt.Sprintf("no quorum: %s, %d needed", s, total/2+1)
+		return fmt.Sprintf("no quorum: %s, %d needed", s, needed)
 	case 2*have > total:
 		return "quorum: " + s
 	}

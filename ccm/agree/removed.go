@@ -105,8 +105,8 @@ func (m *Machine) whyNotCounted() (Cause, string) {
 	case !m.listed(m.ownList, m.cfg.Autojoin):
 		return CauseOtherVoters, "no quorum: ha.cf of this node " + m.foreignList()
 	case m.has(in) && m.vetoed(in):
-		have, total := m.voters().Votes(in)
-		return CauseVotes, fmt.Sprintf("no quorum: %d of %d votes, and no ping node answers, so that the tie is not broken", have, total)
+		tally, _ := m.voters().Tally(in)
+		return CauseVotes, "no quorum: " + tally + ", and no ping node answers, so that the tie is not broken"
 	}
 	return "", ""
 }

@@ -111,10 +111,11 @@ func (x *path) fill(s *ccm.LinkStatus, now int64) {
 
 // published is what others may see of a node.
 type published struct {
-	status  ccm.PeerStatus
-	paths   []*path          // of the links
-	slow    *atomic.Bool     // nil: a ping node
-	sources []netip.AddrPort // of the paths
+	status   ccm.PeerStatus
+	paths    []*path          // of the links
+	slow     *atomic.Bool     // nil: a ping node
+	sources  []netip.AddrPort // of the paths
+	warntime time.Duration    // 0: a ping node
 }
 
 // Links implements [ccm.Transport]: a link is up while beats leave by it.
@@ -141,6 +142,7 @@ func (t *Transport) Peers() []ccm.PeerStatus {
 		for i, x := range p.paths {
 			x.fill(&s.Links[i], now)
 		}
+		s.Late = p.warntime > 0 && s.Status != "dead" && s.Silence() > p.warntime
 		out = append(out, s)
 	}
 	return out
@@ -161,7 +163,7 @@ func (t *Transport) publish() {
 		for _, x := range p.paths {
 			s.Links, sources = append(s.Links, ccm.LinkStatus{Name: x.link, Up: x.up}), append(sources, x.src)
 		}
-		all = append(all, published{s, slices.Clone(p.paths), &p.slow, sources})
+		all = append(all, published{s, slices.Clone(p.paths), &p.slow, sources, t.warntimeOf(p)})
 	}
 	slices.SortFunc(all, func(a, b published) int { return strings.Compare(a.status.Name, b.status.Name) })
 	for _, n := range t.pings {

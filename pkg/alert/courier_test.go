@@ -185,6 +185,9 @@ func TestHealthIsToldOnceItSettles(t *testing.T) {
 	}
 	warned := finding.List{{Level: finding.Warning, Code: "ban"}}
 	expect("a blip and warnings", look(nil, down, warned, warned, warned, nil))
+	reboot := lost("n1", "")
+	reboot[0].Planned = true
+	expect("planned work", look(reboot, reboot, reboot, reboot, nil))
 	expect("a failover", look(down, lost("n1", "1 s"), lost("n1", "6 s"), lost("n1", "11 s"), lost("n1", "16 s")), finding.Degraded)
 	w = Watch{}
 	expect("another node judges", look(lost("n1", ""), lost("n1", ""), lost("n1", ""), lost("n1", "")))
@@ -198,6 +201,9 @@ func TestWhichEventsAreTold(t *testing.T) {
 		if _, ok := OfEvent("c", events.Entry{Repeats: repeats}); ok {
 			sent = append(sent, repeats+1)
 		}
+	}
+	if _, ok := OfEvent("c", events.Entry{Planned: true}); ok {
+		t.Error("planned work is told")
 	}
 	if _, ok := OfEvent("c", events.Entry{Unfinished: true}); ok || !slices.Equal(sent, []int{1, 2, 4, 8}) {
 		t.Errorf("unfinished: %v; in a row: %v", ok, sent)

@@ -34,18 +34,14 @@ func (h Health) Newer(other Health) Health {
 }
 
 func faults(found finding.List) finding.List {
-	return slices.DeleteFunc(slices.Clone(found), func(f finding.Finding) bool { return f.Level.ExitCode() == 0 })
+	return slices.DeleteFunc(slices.Clone(found), func(f finding.Finding) bool { return !f.IsFault() })
 }
 
-// digest identifies what is wrong. It leaves out the texts, which have ages in them,
-// and which node reported a problem, which depends on who asks.
+// digest identifies what is wrong.
 func digest(faults finding.List) string {
 	var keys []string
 	for _, f := range faults {
-		if f.Is(finding.Problem) {
-			f.Subject = ""
-		}
-		keys = append(keys, fmt.Sprintf("%q", []string{string(f.Level), f.Code, string(f.Cause), f.Subject, f.Object}))
+		keys = append(keys, fmt.Sprintf("%q", f.Key()))
 	}
 	if len(keys) == 0 {
 		return ""
@@ -86,6 +82,8 @@ func (w *Watch) Observe(cluster string, told Health, found finding.List, now tim
 	headline := strings.ToUpper(string(m.State))
 	if len(wrong) > 0 {
 		headline += ": " + wrong[0].Text
+	} else if found.State() != finding.Healthy {
+		headline += ", apart from planned work"
 	}
 	*w = Watch{}
 	return new(compose(m, headline, wrong)), told

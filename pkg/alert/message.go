@@ -68,11 +68,11 @@ func compose(m Message, headline string, found finding.List) Message {
 	return m
 }
 
-// OfEvent returns the message about an event. There is none before the incident has ended,
+// OfEvent returns the message about an event. There is none about planned work, about a fault that the health tells, before the incident has ended,
 // and of identical ones in a row only for the first, second, fourth, eighth and so on.
 func OfEvent(cluster string, e events.Entry) (m Message, ok bool) {
 	m = Message{ID: fmt.Sprintf("%s-%d", e.ID, e.Repeats), Kind: AboutEvent, Cluster: cluster, Time: e.Time}
-	return compose(m, e.String(), e.Findings), !e.Unfinished && bits.OnesCount(uint(e.Repeats+1)) == 1
+	return compose(m, e.String(), e.Findings), !e.Unfinished && !e.Planned && !e.Fault && bits.OnesCount(uint(e.Repeats+1)) == 1
 }
 
 // OfTest returns the message of "quorate alert test".

@@ -130,7 +130,7 @@ func (d *Daemon) recoverMajority(who apiserver.Caller, r *adminapi.Request) erro
 		return &exitcode.Exit{Code: exitcode.Unsafe, Err: err}
 	case !r.DryRun:
 		d.log.Warn(fmt.Sprintf("%s (pid %d) recovered the cluster; declared gone: %v", who.User, who.PID, r.Gone), "component", "ccm")
-		d.observer.events.note(fmt.Sprintf("%s on %s recovered the cluster; declared gone: %s", who.User, d.opts.Self, cmp.Or(strings.Join(r.Gone, ", "), "none")))
+		d.observer.events.note(fmt.Sprintf("%s on %s recovered the cluster; declared gone: %s", who.User, d.opts.Self, cmp.Or(strings.Join(r.Gone, ", "), "none")), false)
 	}
 	return nil
 }

@@ -22,7 +22,7 @@ type eventPush struct {
 	Entries []events.Entry `json:"entries,omitempty"`
 	// Rest tells that the DC has described everything up to now.
 	Rest bool `json:"rest,omitempty"`
-	// Old tells that the entries are from a node that was away, and no news for alerts.
+	// Old tells that the entries are no news for alerts: they are faults, or from a node that was away.
 	Old bool `json:"old,omitempty"`
 }
 
@@ -33,6 +33,8 @@ type eventRecorder struct {
 	alerts *notifier
 	// unsaved holds a token when the log has entries that its file lacks.
 	unsaved chan struct{}
+	// rested holds one when this node, as the DC, has ended an incident.
+	rested chan struct{}
 
 	// These belong to the owner goroutine.
 	seen <-chan struct{}  // the daemon's news channel at the last snapshot
@@ -44,26 +46,26 @@ func newEventRecorder(d *Daemon) *eventRecorder {
 	if err != nil {
 		d.log.Warn(fmt.Sprintf("earlier events cannot be read: %v", err))
 	}
-	return &eventRecorder{d: d, log: log, unsaved: make(chan struct{}, 1)}
+	return &eventRecorder{d: d, log: log, unsaved: make(chan struct{}, 1), rested: make(chan struct{}, 1)}
 }
 
 // look takes a snapshot. Owner goroutine only.
 func (r *eventRecorder) look() events.Snapshot {
 	d := r.d
 	s := events.Snapshot{Time: time.Now(), Root: d.document(), View: d.view, Peers: d.cluster.Peers(), Fencing: d.machine.Fencing(),
-		Changed: r.seen != d.news, Idle: d.machine.State() == "S_IDLE"}
+		Changed: r.seen != d.news, Idle: d.machine.State() == "S_IDLE", Stopping: d.observer.stop.state() == client.StopBegun}
 	r.seen = d.news
 	return s
 }
 
-func (r *eventRecorder) run(ctx context.Context) {
+func (r *eventRecorder) run(ctx context.Context, inPlace bool) {
 	type sight struct {
 		events.Snapshot
 		rest *events.Snapshot
 		news <-chan struct{}
 	}
 	go r.save(ctx)
-	tracker := events.Tracker{Self: r.d.opts.Self, Deadtime: r.d.info.conf.Deadtime}
+	tracker := events.Tracker{Self: r.d.opts.Self, Deadtime: r.d.info.conf.Deadtime, InPlace: inPlace}
 	var view ccm.View
 	for {
 		s, ok := snapshot(r.d, func() sight {
@@ -86,6 +88,9 @@ func (r *eventRecorder) run(ctx context.Context) {
 			r.broadcast(push)
 			r.alerts.tell(push.Entries, &view)
 			r.announce(r.store(push.Entries))
+		}
+		if push.Rest {
+			notice(r.rested)
 		}
 		if s.View.Event != agree.EventNotPrimary {
 			r.catchUp(ctx, view, s.View)
@@ -130,8 +135,9 @@ func (r *eventRecorder) announce(entries []events.Entry) {
 }
 
 // note records what an administrator has done. Not for the owner goroutine.
-func (r *eventRecorder) note(text string) {
+func (r *eventRecorder) note(text string, planned bool) {
 	entries := []events.Entry{events.Note(r.d.opts.Self, time.Now(), text)}
+	entries[0].Planned = planned
 	r.broadcast(eventPush{Entries: entries})
 	r.alerts.tell(entries, nil)
 	r.announce(r.store(entries))
@@ -165,6 +171,9 @@ func (r *eventRecorder) pushed(text string) *client.Response {
 		}
 		if !push.Old {
 			r.alerts.tell(added, nil)
+		}
+		if len(added) > 0 {
+			notice(r.alerts.rejudge)
 		}
 	}()
 	return &client.Response{}

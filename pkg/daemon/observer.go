@@ -58,7 +58,7 @@ type observer struct {
 
 // startObserver starts the observer, which ends with the daemon's loop. The context that
 // it returns ends with ctx, or when an administrator asks this node to stop or shuts the machine down.
-func (d *Daemon) startObserver(ctx context.Context) (context.Context, *observer) {
+func (d *Daemon) startObserver(ctx context.Context, inPlace bool) (context.Context, *observer) {
 	life, end := context.WithCancel(context.Background())
 	o := &observer{d: d, life: life, configDigest: d.info.conf.Digest(), events: newEventRecorder(d), fences: &fenceTester{d: d}}
 	ctx, o.shutdown = context.WithCancel(ctx)
@@ -72,7 +72,8 @@ func (d *Daemon) startObserver(ctx context.Context) (context.Context, *observer)
 	go o.alerts.checkAlerts()
 	go o.alerts.watchHealth(o.verdict)
 	go d.leaveBeforeShutdown(life, o.shutdown)
-	go o.events.run(life)
+	go o.events.run(life, inPlace)
+	go o.recordFaults()
 	go o.fences.run(life)
 	go o.programs.run(life, d)
 	go o.files.run(life, d)
@@ -167,7 +168,7 @@ func (o *observer) serve(ctx context.Context, who apiserver.Caller, view access.
 		return adminAnswer(nil, o.stopIfSpared(ctx, who.User))
 	}
 	if len(req.Others) > 0 { // no DC will be left to describe it
-		o.events.note(fmt.Sprintf("%s on %s stopped the cluster", who.User, o.d.opts.Self))
+		o.events.note(fmt.Sprintf("%s on %s stopped the cluster", who.User, o.d.opts.Self), true)
 	}
 	// All are told in one step, so that nothing moves to a node that is about to stop.
 	o.d.call(func() {

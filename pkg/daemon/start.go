@@ -298,7 +298,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 		go d.inputs.Run()
 	}
 	d.secrets = newSecretState()
-	ctx, d.observer = d.startObserver(ctx)
+	ctx, d.observer = d.startObserver(ctx, again.inPlace)
 	onChange.start(ctx, resources.Leftovers(), d.node.Attributes().Written, rep.Root())
 	d.api = api
 	api.Start(life, apiNode{d})

@@ -18,9 +18,9 @@ const (
 	Healthy Level = "healthy"
 	// Warning is a risk or a leftover. A cluster with only warnings is healthy.
 	Warning Level = "warning"
-	// Degraded means that services run, but redundancy is reduced.
+	// Degraded means that clients are served, but redundancy is reduced.
 	Degraded Level = "degraded"
-	// Down means that something that should run does not.
+	// Down means that clients are not served.
 	Down Level = "down"
 )
 
@@ -50,8 +50,30 @@ type Finding struct {
 	Remedy string `json:"remedy,omitempty"`
 	// FromCheck tells that the readiness checks have found it, so that it may quote a service's files.
 	FromCheck bool `json:"from_check,omitempty"`
+	// Planned tells that an administrator's own work has reduced the redundancy, so nobody is alerted.
+	Planned bool `json:"planned,omitempty"`
 	// Found is Text as the check gave it, if something was put before it since.
 	Found string `json:"-"`
+}
+
+// OnSpare returns the finding about an instance that clients can do without.
+func (f Finding) OnSpare() Finding {
+	if f.Level == Down {
+		f.Level = Degraded
+	}
+	return f
+}
+
+// IsFault reports whether somebody is to be told of it.
+func (f Finding) IsFault() bool { return f.Level.ExitCode() > 0 && !f.Planned }
+
+// Key identifies what is wrong. It leaves out the texts, which have ages in them, and which node
+// has reported a problem, which depends on who asks.
+func (f Finding) Key() [5]string {
+	if f.Is(Problem) {
+		f.Subject = ""
+	}
+	return [5]string{string(f.Level), f.Code, string(f.Cause), f.Subject, f.Object}
 }
 
 // Same reports whether two findings are one, wherever each was reported.
@@ -77,9 +99,15 @@ func (fs *List) Put(f Finding) {
 	}
 }
 
-// Sort puts the worst first.
+// Sort puts the worst first. One unfit node matters less than anything else of its level, such as a failover that would not work.
 func (fs List) Sort() {
-	slices.SortStableFunc(fs, func(a, b Finding) int { return cmp.Compare(b.Level.rank(), a.Level.rank()) })
+	weight := func(f Finding) int {
+		if f.Is(Unfit) {
+			return 2*f.Level.rank() - 1
+		}
+		return 2 * f.Level.rank()
+	}
+	slices.SortStableFunc(fs, func(a, b Finding) int { return cmp.Compare(weight(b), weight(a)) })
 }
 
 // State is the state of a cluster with these findings.

@@ -10,7 +10,7 @@ var (
 		args: "service", text: "$service: NO REAL SERVER is in service"})
 	OnlyFallback   = NoRealServer.variant(Kind{args: "service fallback", text: NoRealServer.text + "; clients get the fallback $fallback"})
 	RealServerDown = balancingFault.variant(Kind{cause: "real-server-down", level: Degraded, meaning: "a real server fails its check",
-		args: "service server nodes why", text: "$service: real server $server is down as seen from $nodes: $why"})
+		args: "service server nodes why", object: "server", text: "$service: real server $server is down as seen from $nodes: $why"})
 	DirectorFault = balancingFault.variant(Kind{cause: "director", level: Degraded, meaning: "a director has a fault, cannot forward, or is unfit for an address",
 		args: "node fault", text: "director $node: $fault"})
 	DirectorUnfit = DirectorFault.variant(Kind{args: "service node why", text: "$service: $node is unfit for the address: $why"})

@@ -13,11 +13,11 @@ func IfIntended(resource string) string {
 
 // Why a failover would not work, or is not known to. The check that has found a cause supplies "why" and "fix".
 var (
-	Unfit = failover.declare(Kind{code: "unfit", level: Warning, meaning: "the node `object` could not take over a resource, or is set up differently",
+	Unfit = failover.declare(Kind{code: "unfit", level: Degraded, mild: Warning, meaning: "the node `object` could not take over a resource; a warning if it is only set up differently, or runs the resource and could not start it again",
 		args: "resource node why fix", subject: "resource", object: "node", text: "$node could not take over $resource: $why", remedy: "$fix"})
 	UnfitForSeveral = Unfit.variant(Kind{args: "resource node why fix all", text: "$node could not take over $all: $why"})
-	UnfitToRestart  = Unfit.variant(Kind{args: "resource node why fix", text: "$node could not start $resource again: $why"})
-	SetUpOtherwise  = Unfit.variant(Kind{args: "resource node why fix all active", text: "$node is not set up for $all as $active is: $why"})
+	UnfitToRestart  = Unfit.variant(Kind{level: Warning, args: "resource node why fix", text: "$node could not start $resource again: $why"})
+	SetUpOtherwise  = Unfit.variant(Kind{level: Degraded, mild: Warning, args: "resource node why fix all active", text: "$node is not set up for $all as $active is: $why"})
 
 	NoFailover = failover.declare(Kind{code: "no-failover", level: Degraded, meaning: "if the node `object` is lost, a resource would run or be promoted nowhere, or go to an unfit node",
 		args: "resource node all outcome why fix", subject: "resource", object: "node", text: "if $node is lost, $all $outcome ($why)", remedy: "$fix"})

@@ -11,9 +11,12 @@ var (
 	NodeKeptOut      = NodeDown.variant(Kind{remedy: "a machine with this name runs and is kept out; quorate status --all tells why"})
 	UnheardByArbiter = NodeDown.variant(Kind{args: "node", text: "this arbiter does not hear $node"})
 
-	Standby = nodes.declare(Kind{code: "standby", level: Warning, meaning: "a node is in standby",
+	NodeLate = nodes.declare(Kind{code: "node-late", level: Degraded, mild: Warning, meaning: "a member has sent no heartbeat for `warntime`; before that, a warning if it does not answer either",
+		args: "node silence", subject: "node", text: "$node has sent no heartbeat for $silence: it has crashed, hangs or is cut off", remedy: "the others take over after deadtime; quorate events --follow shows it"})
+
+	Standby = nodes.declare(Kind{code: "standby", level: Warning, meaning: "a node is in standby; degraded if a failure has put it there",
 		args: "node", subject: "node", text: "$node is in standby and takes over nothing", remedy: "quorate node online $node"})
-	StandbyOnFail = Standby.variant(Kind{remedy: "crm_resource --cleanup --node $node"})
+	StandbyOnFail = Standby.variant(Kind{level: Degraded, remedy: "crm_resource --cleanup --node $node"})
 	Maintenance   = nodes.declare(Kind{code: "maintenance", level: Degraded, meaning: "a node or the cluster is in maintenance",
 		args: "node", subject: "node", text: "$node is in maintenance: its resources are not monitored or recovered", remedy: "quorate node online $node"})
 	ClusterMaintenance = Maintenance.variant(Kind{text: "the cluster is in maintenance mode: nothing is monitored or recovered", remedy: "crm_attribute -n maintenance-mode -D"})

@@ -10,7 +10,7 @@ const (
 
 // What is wrong with a resource.
 var (
-	ResourceDown = resources.declare(Kind{code: "resource-down", level: Down, mild: Degraded, meaning: "the agent failed, or no node is allowed; degraded for a fence device, or if an unmanaged or disabled resource is in an unknown state",
+	ResourceDown = resources.declare(Kind{code: "resource-down", level: Down, mild: Degraded, meaning: "the agent failed, or no node is allowed; degraded for a fence device, a check or a director, or if an unmanaged or disabled resource is in an unknown state",
 		args: "resource state", subject: "resource", text: "$resource is $state", remedy: retry})
 	OrphanDown      = ResourceDown.variant(Kind{remedy: retryOrphan})
 	ResourceNowhere = ResourceDown.variant(Kind{remedy: "quorate why $resource"})
@@ -24,7 +24,7 @@ var (
 	ResourceBarred   = ResourceFailed.variant(Kind{args: "resource node failure", text: "$resource cannot run on $node: $failure"})
 	OrphanBarred     = ResourceBarred.variant(Kind{remedy: retryOrphan})
 
-	ResourcePending = resources.declare(Kind{code: "resource-pending", level: Degraded, mild: Warning, meaning: "an operation is under way; a warning unless it follows a failure or the loss of a node",
+	ResourcePending = resources.declare(Kind{code: "resource-pending", level: Down, mild: Warning, meaning: "it starts, stops, moves or changes its role; down if clients wait for that after a failure or the loss of a node",
 		args: "resource state", subject: "resource", text: "$resource is $state", remedy: "wait; quorate events --follow shows the outcome"})
 	BeingPromoted = ResourcePending.variant(Kind{args: "resource nodes", text: "$resource is being promoted on $nodes"})
 	BeingDemoted  = ResourcePending.variant(Kind{args: "resource nodes", text: "$resource is being demoted on $nodes, and may not serve"})

@@ -22,19 +22,19 @@ var (
 
 const notStarted = ", where the cluster has not started it"
 
-// The faults of a running service. The readiness check that has found one supplies "why" and "fix".
+// The faults of a running service. Those that are down are degraded on a replica, or while other instances serve. The readiness check that has found one supplies "why" and "fix".
 var (
 	serviceFault = Problem.variant(Kind{section: services, args: "resource node why fix", object: "resource", text: "$resource on $node: $why", remedy: "$fix"})
 	// NoRestart takes the cause of an obstacle, for the server that a health check names.
 	NoRestart = serviceFault.variant(Kind{level: Warning})
 
-	ServiceHangs       = serviceFault.variant(Kind{cause: "service-hangs", traits: public, meaning: "its processes are stopped or frozen, or it accepts no more connections"})
+	ServiceHangs       = serviceFault.variant(Kind{cause: "service-hangs", level: Down, traits: public, meaning: "its processes are stopped or frozen, or it accepts no more connections"})
 	OutlivesStop       = serviceFault.variant(Kind{cause: "outlives-stop", traits: public, meaning: "a service starts with a systemd target but does not stop with it"})
 	NotReloaded        = serviceFault.variant(Kind{cause: "not-reloaded", level: Warning, summary: "its configuration has changed since it was loaded"})
 	NameUnresolved     = serviceFault.variant(Kind{cause: "name-unresolved", level: Warning, summary: "the name of another node cannot be resolved"})
-	WritesBlocked      = serviceFault.variant(Kind{cause: "writes-blocked", summary: "it refuses writes, or its commits hang"})
+	WritesBlocked      = serviceFault.variant(Kind{cause: "writes-blocked", level: Down, summary: "it refuses writes, or its commits hang"})
 	DataNotWritable    = serviceFault.variant(Kind{cause: NotWritable, meaning: "its file system is full or read-only. Make room before a move: Redis does not stop while it cannot save, and a failed stop is fenced"})
-	Unmounted          = serviceFault.variant(Kind{cause: CannotMount, meaning: "it was unmounted since its last monitor"})
+	Unmounted          = serviceFault.variant(Kind{cause: CannotMount, level: Down, meaning: "it was unmounted since its last monitor"})
 	RouteBlocks        = serviceFault.variant(Kind{cause: NoNetwork, level: Warning, meaning: "a blackhole, unreachable or prohibit route keeps a standby from the address"})
 	MonitorAsksOther   = serviceFault.variant(Kind{cause: WrongPort, meaning: "Apache's monitor asks a port on which it does not listen"})
 	CertificateOverdue = serviceFault.variant(Kind{cause: CertificateExpired, level: Warning, meaning: "its TLS certificate has expired"})

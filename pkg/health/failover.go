@@ -200,7 +200,9 @@ func (a *assessment) stranded(l Loss, named map[[2]string]bool) {
 		case loss.Unfit:
 			what = "would go to an unfit node"
 		}
-		a.Findings.Add(finding.NoFailover.Because(cause), ids[0], l.Node, few(ids), what, g.reasons, cmp.Or(remedy, "quorate why "+l.Node))
+		f := finding.NoFailover.Because(cause).New(ids[0], l.Node, few(ids), what, g.reasons, cmp.Or(remedy, "quorate why "+l.Node))
+		f.Planned = a.plannedReasons(members[g][0].Reasons)
+		a.Findings.Put(f)
 	}
 }
 
@@ -249,7 +251,8 @@ func (a *assessment) quorumWithout(lost string) string {
 	in := func(name string) bool { return left[name] }
 	have, total := voters.Votes(in)
 	if total > 0 && !rule.Has(voters, in) {
-		return fmt.Sprintf("%d of %d votes would be left", have, total)
+		tally, _ := voters.Tally(in)
+		return tally + " would be left"
 	}
 	for _, other := range a.statuses() {
 		if 2*have == total && left[other.Node] && PingNodesDead(other) {

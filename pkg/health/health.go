@@ -198,6 +198,7 @@ func Assess(in Input) (*Report, error) {
 	if a.partial() {
 		a.keepToView()
 	}
+	a.markPlanned()
 	a.Findings.Sort()
 	a.ageFindings()
 	if a.State = a.Findings.State(); a.State == finding.Healthy && a.partial() {
@@ -263,6 +264,7 @@ func shutOut(v ccm.View) bool {
 // daemonProblems passes on what the daemons report.
 func (a *assessment) daemonProblems() {
 	var seen finding.List
+	resources := a.resourcesByID()
 	for _, st := range a.statuses() {
 		for _, f := range st.Findings {
 			// Exclusion has a field of its own, and every node compares every ha.cf.
@@ -271,6 +273,9 @@ func (a *assessment) daemonProblems() {
 			}
 			seen = append(seen, f)
 			a.Exclusion = ExclusionBeside(a.Exclusion, st.Node, f)
+			if r := resources[f.Object]; r != nil && r.spare(st.Node) {
+				f = f.OnSpare()
+			}
 			f.Found, f.Text = f.Text, f.Sentence()
 			if f.Is(finding.HaCfDiffers) {
 				f.Text += a.differingDirectives(f.Object)

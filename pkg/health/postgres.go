@@ -53,6 +53,16 @@ func (a *assessment) unpromoted(id, clone string) finding.Finding {
 	return finding.NotPromoted.New(id, clone, a.whyUnpromoted(id, clone))
 }
 
+// successor returns the standby that is expected to follow a primary which has stepped down, or "".
+func successor(d *overview.Database) string {
+	for _, node := range append([]string{d.State.Record.Wanted}, d.State.Record.Standbys...) {
+		if s, reported := d.State.Statuses[node]; reported && s.Error == "" && s.Problem == "" {
+			return node
+		}
+	}
+	return ""
+}
+
 // busy says what a server does that ends by itself, or returns "".
 // A supervisor reports an error if a start fails, or if no WAL arrives for some seconds.
 func busy(d *overview.Database, node string) string {

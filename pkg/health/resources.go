@@ -68,15 +68,28 @@ type Resource struct {
 	// Unprobed are the members that may run it, and whose history of it a cleanup or a new daemon has erased.
 	Unprobed []string `json:"-"`
 	// Action is what is under way on the nodes of ActionOn: "starting", "promoting" and the
-	// like. It is "waiting" for a resource that needs one on which something is under way.
+	// like. It is "waiting" for a resource whose start comes after what is under way.
 	Action   string   `json:"action,omitempty"`
 	ActionOn []string `json:"action_on,omitempty"`
+	// MovingTo is the node that a planned move takes it to.
+	MovingTo string `json:"moving_to,omitempty"`
+	// Checks decide where it may run. Serves are, for the clone of a check or of the director, the resources that it exists for.
+	Checks []Check  `json:"checks,omitempty"`
+	Serves []string `json:"serves,omitempty"`
 	// Failover is nil if it is not active, or if the loss of its node was not worked out.
 	Failover *Failover `json:"failover,omitempty"`
 }
 
 // Within reports whether the resource is the named one or part of it.
 func (r Resource) Within(id string) bool { return r.ID == id || slices.Contains(r.Parents, id) }
+
+// spare reports whether clients can do without its instance on a node.
+func (r Resource) spare(node string) bool {
+	if len(r.Promoted) > 0 {
+		return !slices.Contains(r.Promoted, node)
+	}
+	return slices.ContainsFunc(r.Nodes, func(other string) bool { return other != node })
+}
 
 // Summary is its state and place in a few words.
 func (r Resource) Summary() string {
@@ -91,6 +104,9 @@ func (r Resource) Summary() string {
 	}
 	if len(nodes) > 0 {
 		text += " on " + strings.Join(nodes, ", ")
+	}
+	if r.MovingTo != "" {
+		text = "moving to " + r.MovingTo + ": " + text
 	}
 	if len(r.ActionOn) > 0 && r.State != Pending {
 		text += "; " + r.Action + " on " + strings.Join(r.ActionOn, ", ")
@@ -262,6 +278,8 @@ func (a *assessment) resources() {
 		}
 		a.Resources = append(a.Resources, r)
 	}
+	a.helpers(all)
+	a.moves(all, failures)
 	leaving := map[string]bool{}
 	for i, r := range a.Resources {
 		leaving[r.ID] = (r.State == Pending && r.Action == stopping || len(r.Unprobed) > 0) && all[i][0].Disabled()
@@ -381,14 +399,14 @@ func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []
 				text += fmt.Sprintf(" (and %d more)", n)
 			}
 		} else {
-			text, down = text+a.whyStopped(r.ID), finding.ResourceNowhere
+			text, down = text+a.whyStopped(r.ID)+r.checkErrors(), finding.ResourceNowhere
 		}
-		noOutage := first.Class() == "stonith" || r.State == Unknown && (len(r.Unprobed) > 0 && first.Disabled() || !first.Managed())
+		noOutage := first.Class() == "stonith" || len(r.Serves) > 0 || r.State == Unknown && (len(r.Unprobed) > 0 && first.Disabled() || !first.Managed())
 		a.Findings.Add(down.Mild(noOutage), r.ID, text)
 		return
 	case Pending:
-		if r.Action != waiting { // what it waits for has the finding
-			a.Findings.Add(finding.ResourcePending.Mild(!a.recovers(failures)), r.ID, r.Summary())
+		if r.Action != waiting || r.MovingTo != "" { // otherwise what it waits for has the finding
+			a.Findings.Add(finding.ResourcePending.Mild(!a.recovers(failures) || first.Class() == "stonith" || first.Disabled()), r.ID, r.Summary())
 		}
 	case Unmanaged:
 		if !a.res.Maintenance() && !slices.ContainsFunc(a.res.Nodes(), pengine.Node.Maintenance) {
@@ -397,7 +415,7 @@ func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []
 	case Running:
 		switch top := first.Outermost(); {
 		case r.Action == demoting:
-			a.Findings.Add(finding.BeingDemoted.Mild(!a.recovers(failures)), r.ID, strings.Join(r.ActionOn, ", "))
+			a.Findings.Add(finding.BeingDemoted.Mild(!a.recovers(failures) || len(r.Promoted) > len(r.ActionOn)), r.ID, strings.Join(r.ActionOn, ", "))
 		case len(r.Promoted) > 0:
 		case r.Action == promoting:
 			a.Findings.Add(finding.BeingPromoted.Mild(!a.recovers(failures)), r.ID, strings.Join(r.ActionOn, ", "))
@@ -447,15 +465,6 @@ func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []
 			a.Findings.Add(kind.Mild(true), r.ID, Age(a.Now.Sub(f.At))+" ago, "+f.Text)
 		}
 	}
-}
-
-// recovers reports whether an operation under way follows a failure of the resource or the loss of a node.
-// Otherwise it is ordinary work within its timeout.
-func (a *assessment) recovers(failures []Failure) bool {
-	return slices.ContainsFunc(failures, func(f Failure) bool { return !f.Unusable && a.Now.Sub(f.At) < recentFailure }) ||
-		slices.ContainsFunc(a.Nodes, func(n Node) bool {
-			return n.State == Unclean || n.State == Offline && a.Local != nil && slices.Contains(a.Local.View.Lost, n.Name)
-		})
 }
 
 // Banned reports whether a location constraint keeps a resource off a node.

@@ -80,7 +80,7 @@ func (a *assessment) expires(at time.Time) {
 // ageFindings ends the report soon if it has a finding that follows the clock.
 func (a *assessment) ageFindings() {
 	for _, f := range a.Findings {
-		if f.Is(finding.ResourceFailed, finding.ResourcePending, finding.ResourceDown, finding.FenceLoop, finding.FenceTestFailed) {
+		if f.Planned || f.Is(finding.NodeLate, finding.ResourceFailed, finding.ResourcePending, finding.ResourceDown, finding.FenceLoop, finding.FenceTestFailed) {
 			a.expires(a.Now.Add(agingReuse))
 		}
 	}

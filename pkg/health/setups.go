@@ -75,7 +75,8 @@ func (a *assessment) setups(obstacles map[string][]finding.Obstacle) {
 				a.Findings.Add(finding.Unfit.Because(o.Cause), r.ID, s.node, o.Text, o.Remedy)
 			}
 			for _, d := range differences(s.Setup, list[i].Setup, list[i].node) {
-				a.Findings.Add(finding.SetUpOtherwise.Because(d.Cause), r.ID, s.node, d.Text, d.Remedy+finding.IfIntended(r.ID), r.ID, list[i].node)
+				hinders := slices.ContainsFunc(obstacles[s.node], func(o finding.Obstacle) bool { return o.Resource == r.ID && o.Cause == d.Cause })
+				a.Findings.Add(finding.SetUpOtherwise.Because(d.Cause).Mild(!hinders), r.ID, s.node, d.Text, d.Remedy+finding.IfIntended(r.ID), r.ID, list[i].node)
 			}
 		}
 	}

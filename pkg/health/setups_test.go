@@ -1,6 +1,7 @@
 package health
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -38,8 +39,12 @@ func TestSetups(t *testing.T) {
 		in.Local.Observed.Readiness.Setups, in.Members[0].Observed.Readiness.Setups = []finding.Setup{active}, []finding.Setup{c.standby}
 		var texts []string
 		for _, f := range assess(t, in).Findings {
-			if f.Is(finding.Unfit) && f.Level == finding.Warning {
+			if f.Is(finding.Unfit) {
 				texts = append(texts, f.Text)
+				unfit := slices.Contains([]string{"unreadable path", "a port less", "only loopback", "own address", "rewritten", "firewall drops"}, name)
+				if f.IsFault() != unfit {
+					t.Errorf("%s: the level is %s", name, f.Level)
+				}
 			}
 		}
 		if got := strings.Join(texts, "\n"); !strings.Contains(got, c.says) || c.says == "" && got != "" || len(texts) > 1 {

@@ -100,7 +100,7 @@ func (a *assessment) networks(obstacles map[string][]finding.Obstacle) {
 		if remedy := s.Remedy + finding.IfIntended(first); s.unfit {
 			a.Findings.Add(finding.UnfitForSeveral.Because(s.Cause), first, s.standby, s.Text, remedy, few(ids[s]))
 		} else {
-			a.Findings.Add(finding.SetUpOtherwise.Because(s.Cause), first, s.standby, s.Text, remedy, few(ids[s]), s.owner)
+			a.Findings.Add(finding.SetUpOtherwise.Because(s.Cause).Mild(true), first, s.standby, s.Text, remedy, few(ids[s]), s.owner)
 		}
 	}
 }

@@ -131,11 +131,17 @@ func (a *assessment) hangingChecks(g gaps, obstacles map[string][]finding.Obstac
 // longSilence is when a member that does not answer is more than busy.
 const longSilence = 20 * time.Second
 
-// silentMembers reports the members whose findings are unknown. Heartbeats are small and answers
-// are not, so a path that loses large packets looks like this.
+// silentMembers reports the members that miss their heartbeats, or whose findings are unknown. Heartbeats
+// are small and answers are not, so a path that loses large packets lets only the former pass.
 func (a *assessment) silentMembers() {
 	for _, n := range a.Nodes {
-		if silence := a.Silent[n.Name]; silence > 0 && n.State != Offline && n.State != Unclean {
+		if n.State == Offline || n.State == Unclean || a.Local == nil {
+			continue
+		}
+		switch p, silence := peerOf(a.Local, n.Name), a.Silent[n.Name]; {
+		case p.Late || silence > 0 && p.Silence() >= silence:
+			a.Findings.Add(finding.NodeLate.Mild(!p.Late), n.Name, Age(p.Silence()))
+		case silence > 0:
 			a.Findings.Add(finding.Silent.Mild(silence < longSilence && !slices.Contains(a.stalled, n.Name)), n.Name)
 		}
 	}

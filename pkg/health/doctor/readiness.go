@@ -35,7 +35,7 @@ func (in inspector) readiness(ctx context.Context) {
 		return
 	}
 	for _, o := range ready.Obstacles {
-		kind := finding.Unfit
+		kind := finding.Unfit.Mild(true) // the health model knows whether the node is needed
 		switch o.Cause {
 		case finding.AgentMissing:
 			kind = finding.LacksAgent
@@ -59,11 +59,13 @@ func refuted(all []*Inspection, f finding.Finding) bool {
 }
 
 // mergeObstacle reports whether a list has the obstacle of a node already, from the health model.
-// The entry there then gets the doctor's code and level.
+// If the doctor has a code of its own for it, the entry there gets that code and its level.
 func mergeObstacle(list finding.List, f finding.Finding) (found bool) {
 	for i, g := range list {
 		if f.Cause != "" && g.Is(finding.Unfit) && g.Cause == f.Cause && g.Subject == f.Subject && g.Object == f.Object {
-			list[i].Level, list[i].Code, found = f.Level, f.Code, true
+			if found = true; !f.Is(finding.Unfit) {
+				list[i].Level, list[i].Code = f.Level, f.Code
+			}
 		}
 	}
 	return found

@@ -39,6 +39,12 @@ type Entry struct {
 	Causes    []string  `json:"causes,omitempty"`
 	Decisions []string  `json:"decisions,omitempty"`
 	Seconds   float64   `json:"seconds"`
+	// Unowned is how long the resources of a lost node had no owner, counted from its last heartbeat.
+	Unowned float64 `json:"unowned_seconds,omitempty"`
+	// Planned tells that nothing has failed, so nobody is alerted.
+	Planned bool `json:"planned,omitempty"`
+	// Fault tells that the entry is about the one finding in Findings, which lasts while it is Unfinished.
+	Fault bool `json:"fault,omitempty"`
 	// Findings tell, in an entry about the loss of quorum, its cause and the remedy.
 	Findings finding.List `json:"findings,omitempty"`
 	// Unfinished tells that the cluster was still working on it.
@@ -62,8 +68,15 @@ func (e Entry) String() string {
 		text += ": "
 	}
 	text += strings.Join(e.Causes, "; ")
-	if e.Unfinished {
+	switch {
+	case e.Fault && e.Unfinished:
+		text += " (not over yet)"
+	case e.Fault:
+		text += fmt.Sprintf(" (over after %.0f s)", max(e.Seconds, 1))
+	case e.Unfinished:
 		text += " (in progress)"
+	case e.Unowned > 0:
+		text += fmt.Sprintf(" (%.1f s without an owner)", e.Unowned)
 	}
 	if e.Repeats > 0 {
 		text += fmt.Sprintf(" (%d times in a row)", e.Repeats+1)

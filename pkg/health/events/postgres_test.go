@@ -20,8 +20,9 @@ func TestRequestsOfDatabases(t *testing.T) {
 		"an administrator made b the primary of db, although it may lack commits": atRest.Forced("b", postgres.Report{}),
 	} {
 		status := cib.New("status").WithChild(register.Set{"db": {Revision: 1, Value: definition.EncodeRecord(record)}}.Element())
-		if got := strings.Join(requests(root.WithChild(status)), "; "); got != want {
-			t.Errorf("%q, want %q", got, want)
+		causes, forced := requests(root.WithChild(status))
+		if got := strings.Join(causes, "; "); got != want || forced != (record.Stamp == "") {
+			t.Errorf("%q, forced: %v; want %q", got, forced, want)
 		}
 	}
 }

@@ -36,6 +36,8 @@ type Snapshot struct {
 	Changed bool
 	// Idle tells that this node is the DC and has nothing to do.
 	Idle bool
+	// Stopping tells that this node's daemon has been asked to end.
+	Stopping bool
 
 	summary *summary
 }
@@ -48,6 +50,8 @@ type Snapshot struct {
 type Tracker struct {
 	Self     string
 	Deadtime time.Duration
+	// InPlace tells that this daemon has replaced another on request, and has not had quorum since.
+	InPlace bool
 	// Compute, if set, runs the parts that call the policy engine.
 	Compute func(func())
 
@@ -57,6 +61,7 @@ type Tracker struct {
 	begun    time.Time // of the open incident; zero without one
 	changed  time.Time
 	causes   []string // changes of membership since begun
+	trouble  trouble  // what is known of those
 	leaving  map[string]bool
 	struck   map[string]fencing.Event // the fencing of nodes that were still members in the last view
 	draft    Entry                    // what was announced of the open incident
@@ -64,14 +69,23 @@ type Tracker struct {
 	previous Entry
 }
 
+// trouble is what tells the changes of membership in an incident from planned work.
+type trouble struct {
+	unplanned bool
+	// restarted tells that a member has a new daemon without having left. If no resource was touched, it was restarted in place.
+	restarted bool
+	// lastHeard is the last sign of life of a node that was lost.
+	lastHeard time.Time
+}
+
 // Open reports whether this node must keep looking to see an incident end.
 func (t *Tracker) Open() bool { return !t.begun.IsZero() && t.view.DC == t.Self }
 
 // Rest tells that the DC has described everything up to this snapshot.
 func (t *Tracker) Rest(s Snapshot) {
-	t.before, t.begun, t.causes, t.draft = s, time.Time{}, nil, Entry{}
+	t.before, t.begun, t.causes, t.trouble, t.draft = s, time.Time{}, nil, trouble{}, Entry{}
 	if s.View.Quorum {
-		t.view = s.View
+		t.view, t.InPlace = s.View, false
 	}
 }
 
@@ -97,15 +111,17 @@ func (t *Tracker) Observe(s Snapshot) (entries []Entry, rested bool) {
 	}
 	hadQuorum := t.view.Quorum
 	t.membership(s)
-	for _, cause := range requests(s.Root) {
+	requested, forced := requests(s.Root)
+	for _, cause := range requested {
 		if s.Changed && !slices.Contains(t.causes, cause) {
-			t.causes = append(t.causes, cause)
+			t.causes, t.trouble.unplanned = append(t.causes, cause), t.trouble.unplanned || forced
 		}
 	}
 	switch {
 	case hadQuorum && !s.View.Quorum:
 		e := Note(t.Self, s.Time, append([]string{t.Self + " lost quorum"}, t.causes...)...)
 		e.Findings.Put(health.NoQuorum(t.Self, s.View))
+		e.Planned = s.Stopping && !t.trouble.unplanned
 		t.Rest(s)
 		return []Entry{e}, false
 	case !s.View.Quorum:
@@ -147,8 +163,13 @@ func (t *Tracker) describe(s *Snapshot) Entry {
 	} else {
 		work()
 	}
-	return Entry{ID: t.id(t.begun), Revision: t.draft.Revision + 1, Time: t.begun, Node: t.Self,
+	e := Entry{ID: t.id(t.begun), Revision: t.draft.Revision + 1, Time: t.begun, Node: t.Self,
 		Decisions: shorten(decisions), Causes: shorten(causes), Seconds: t.changed.Sub(t.begun).Round(time.Millisecond).Seconds()}
+	e.Planned = !t.trouble.unplanned && !(t.trouble.restarted && len(decisions) > 0) && !failed(&t.before, s)
+	if since := t.trouble.lastHeard; !since.IsZero() && tookOver(t.before.summary, s.summary) {
+		e.Unowned = t.changed.Sub(since).Round(time.Millisecond).Seconds()
+	}
+	return e
 }
 
 func (t *Tracker) finish(s Snapshot) []Entry {
@@ -162,7 +183,7 @@ func (t *Tracker) finish(s Snapshot) []Entry {
 		e.Causes = append(slices.Clone(draft.Causes), "nothing changed in the end")
 	}
 	// A flapping resource must not push everything else out of the log.
-	if p := t.previous; draft.ID == "" && e.Time.Sub(p.Time) < repeatWindow && slices.Equal(p.Causes, e.Causes) && slices.Equal(p.Decisions, e.Decisions) {
+	if p := t.previous; draft.ID == "" && e.Time.Sub(p.Time) < repeatWindow && p.Planned == e.Planned && slices.Equal(p.Causes, e.Causes) && slices.Equal(p.Decisions, e.Decisions) {
 		e.ID, e.Revision, e.Repeats = p.ID, p.Revision+1, p.Repeats+1
 	}
 	t.previous = e
@@ -185,11 +206,15 @@ func (t *Tracker) membership(s Snapshot) {
 			names = append(names, m.Name)
 		}
 		note("quorum formed by " + strings.Join(names, ", "))
+		t.trouble.unplanned = !t.InPlace
 		return
 	}
 	for _, m := range old.Members {
 		if !s.View.Has(m.Name) {
-			note(m.Name + " " + t.departure(s, m.Name))
+			how, orderly := t.departure(s, m.Name)
+			if note(m.Name + " " + how); !orderly {
+				t.lose(s, m.Name)
+			}
 			delete(t.leaving, m.Name)
 		}
 	}
@@ -199,11 +224,22 @@ func (t *Tracker) membership(s Snapshot) {
 			note(m.Name + " joined")
 		case s.View.Quorum && old.Members[i].Incarnation != m.Incarnation:
 			note(t.restart(s, m.Name))
+			t.trouble.restarted = t.trouble.restarted || !t.leaving[m.Name]
 		}
 	}
 	for _, n := range s.Root.First("status").All("node_state") {
 		if n.Get("crmd") == "online" {
 			t.leaving[n.Get("uname")] = n.Get("expected") == "down"
+		}
+	}
+}
+
+// lose notes that a node has gone without saying so.
+func (t *Tracker) lose(s Snapshot, node string) {
+	t.trouble.unplanned = true
+	for _, p := range s.Peers {
+		if p.Name == node && p.Silence() >= 0 && t.trouble.lastHeard.IsZero() {
+			t.trouble.lastHeard = s.Time.Add(-p.Silence())
 		}
 	}
 }
@@ -244,28 +280,28 @@ func wasFenced(after string) string {
 }
 
 // departure says how a node left the view.
-func (t *Tracker) departure(s Snapshot, node string) string {
+func (t *Tracker) departure(s Snapshot, node string) (how string, orderly bool) {
 	if e, was := t.struck[node]; was {
 		// The fencing of an earlier life of the node explains nothing, and neither does one that failed.
 		i := slices.IndexFunc(s.Fencing, func(x fencing.Event) bool { return x.Target == node })
 		if i >= 0 && s.Fencing[i].Status != fencing.Failed && (e.Status == fencing.Pending || silentSince(s, node, e.Time())) {
-			return wasFenced(cmp.Or(s.Fencing[i].After, e.After))
+			return wasFenced(cmp.Or(s.Fencing[i].After, e.After)), false
 		}
 	}
 	if t.leaving[node] {
-		return "shut down"
+		return "shut down", true
 	}
 	for _, p := range s.Peers {
 		switch {
 		case p.Name != node:
 		case !slices.ContainsFunc(p.Links, func(l ccm.LinkStatus) bool { return l.Silence >= 0 && l.Silence < t.Deadtime/2 }):
 		case p.Status == "dead": // before deadtime was over, so it said goodbye
-			return "shut down"
+			return "shut down", true
 		default:
-			return "lost contact with part of the cluster"
+			return "lost contact with part of the cluster", false
 		}
 	}
-	return "stopped answering"
+	return "stopped answering", false
 }
 
 // silentSince reports whether a node has not been heard since a time, which has whole seconds.

@@ -6,11 +6,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/config/options"
 	"github.com/quorate/quorate/pkg/config/plan"
 	"github.com/quorate/quorate/pkg/finding"
+	"github.com/quorate/quorate/pkg/postgres/definition"
 )
 
 // Reason is why one node would not take over.
@@ -49,13 +51,25 @@ func (c *cluster) unfit() (out []Reason) {
 		}
 		if p := c.plan[id]; len(p.promoted) > 0 && first.Parent().Promotable() && !first.IsPostgres() { // it needs only some standbys in sync
 			for _, node := range without(p.active, p.promoted) {
-				if r, low := c.lowScore(id, c.res.FindNode(node)); low && !chosen[node] {
+				n := c.res.FindNode(node)
+				streams := strings.HasPrefix(n.Attrs()[id+"-data-status"], "STREAMING") // pgsql scores only its one synchronous standby
+				if r, low := c.lowScore(id, n); low && !chosen[node] && !streams {
 					out = append(out, r)
 				}
 			}
 		}
 	}
-	return slices.DeleteFunc(out, func(r Reason) bool { return r.early })
+	return slices.DeleteFunc(out, func(r Reason) bool { return r.early || r.Cause == finding.NotInSync }) // a database reports on its own servers
+}
+
+// OnlyUnfit is [Analyze] without the losses, which are nearly all of its work.
+func OnlyUnfit(in Input) (*Analysis, error) {
+	res, err := schedule(in.Root, in.Now, false)
+	if err != nil {
+		return nil, err
+	}
+	c := newCluster(in, res)
+	return &Analysis{Unfit: c.unfit(), Until: c.until}, nil
 }
 
 func (c *cluster) fromHaresources() bool {
@@ -68,9 +82,20 @@ func (c *cluster) failedCheck(id string, n pengine.Node, constraint string) Reas
 	if c.fromHaresources() {
 		r.Remedy = "run hb_takeover on " + n.Name() + " when it is to take over"
 	}
+	for _, db := range definition.Names(c.Root) {
+		if slices.Contains(c.watches[constraint], definition.ReadAttribute(db)) {
+			r.Cause, r.Text, r.Remedy = finding.NotInSync, db+" is not ready for queries there", "quorate postgres status "+db
+			return r
+		}
+	}
 	var values []string
 	for _, name := range c.watches[constraint] {
 		value, set := n.Attrs()[name]
+		if why := n.Attrs()[agents.TrackErrorPrefix+name]; value == "failed" && why != "" {
+			r.Text, r.early = name+" fails: "+why, false
+			r.Remedy = fmt.Sprintf("repair that on %s; to take the node out of service meanwhile: quorate node standby %[1]s", n.Name())
+			return r
+		}
 		if r.early = r.early && !set; !set {
 			value = "not set"
 		}

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestAlerts: a missing program is named before it is needed, and the death of the DC and the
-// loss of quorum are each told once, though the first node in line cannot deliver at first.
+// TestAlerts: a missing program is named before it is needed, planned work sends no event, and the death
+// of the DC and the loss of quorum are each told once, though the first node in line cannot deliver at first.
 func TestAlerts(t *testing.T) {
 	t.Parallel()
 	const (
@@ -18,6 +18,8 @@ func TestAlerts(t *testing.T) {
 	dc := c.dc(directors...)
 	first := c.other(dc)
 	second := c.other(dc, first)
+	c.ok(dc, "quorate", "fence", "disable")
+	c.ok(dc, "quorate", "resource", "add", "x", "Dummy")
 	status := []string{"quorate", "status"}
 	c.write(dc, path, program, 0o755)
 	c.write(first, path, program, 0o755)
@@ -26,6 +28,26 @@ func TestAlerts(t *testing.T) {
 	c.write(second, path, program, 0o755)
 	c.ok(dc, "quorate", "alert", "test")
 
+	c.ok(dc, "quorate", "resource", "move", "x", first)
+	c.ok(dc, "quorate", "node", "standby", first)
+	c.ok(dc, "quorate", "node", "online", first)
+	for _, name := range []string{dc, first, second} {
+		c.ok(name, "quorate", "restart")
+		c.formed(directors...)
+		c.stop(name)
+		c.start(name)
+		c.formed(directors...)
+	}
+	c.ok(dc, "quorate", "resource", "remove", "x")
+	for _, name := range directors {
+		if told := matching(c.ok(name, "cat", "/tmp/paged"), "event "); len(told) > 0 {
+			t.Errorf("planned work is told: %q", told)
+		}
+	}
+
+	dc = c.dc(directors...)
+	first = c.other(dc)
+	second = c.other(dc, first)
 	c.write(first, "/var/lib/broken", "", 0o644)
 	c.kill(dc)
 	c.says(second, status, "alert pager has failed on "+first)

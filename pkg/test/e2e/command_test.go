@@ -207,7 +207,7 @@ func (c *cluster) commands() {
 		c.want("litsha21", 68, "", "crmadmin", "-S", "litsha23")
 		c.want("litsha23", 69, "", "crmadmin", "-D")
 		c.says("litsha21", []string{"crm_mon", "-1"}, "Online: [ litsha21 litsha22 ]", "OFFLINE: [ litsha23 ]", "partition with quorum", "eth1 to litsha23 is dead")
-		c.says("litsha23", []string{"crm_mon", "-1"}, "Current DC: NONE", "no quorum: 100 of 300 votes", "Lease: not valid")
+		c.says("litsha23", []string{"crm_mon", "-1"}, "Current DC: NONE", "no quorum: 1 of 3 nodes", "Lease: not valid")
 		c.says("litsha21", []string{"crm_node", "-l"}, "litsha23 lost")
 		for _, argv := range [][]string{{"crm_resource", "-R"}, {"crm_ticket", "-t", "T", "-g", "--force"}, {"crm_attribute", "-n", "x", "-v", "1"}, {"crm_standby", "-v", "on"}} {
 			if r := c.run("litsha23", argv...); r.code != exitQuorum || strings.Count(r.err, "no quorum") != 1 {

@@ -126,7 +126,7 @@ func TestContainer(t *testing.T) {
 	}
 	shell("bob", apply)
 	owner := servedByOther("")
-	c.says(owner, inside("status"), "HEALTHY", "Exclusion:  guaranteed")
+	c.says(owner, inside("status", "--all"), "HEALTHY", "Exclusion:  guaranteed")
 
 	c.ok(owner, "podman", "stop", "quorate")
 	if code := c.ok(owner, "podman", "inspect", "--format={{.State.ExitCode}}", "quorate"); code != "0\n" {

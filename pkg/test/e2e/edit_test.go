@@ -177,6 +177,6 @@ func TestEdits(t *testing.T) {
 		c.says(at, []string{"crm_node", "-q"}, "0\n")
 		c.unchanged(t, func() result { return c.run(at, "cibadmin", "-C", "-o", "resources", "-X", dummy("alone")) }, at, exitQuorum, "quorum")
 		c.unchanged(t, func() result { return c.run(at, "crm_standby", "-v", "on") }, at, exitQuorum, "quorum")
-		c.says(at, []string{"crm_mon", "-1"}, "Current DC: NONE", "OFFLINE: [ ", "no quorum: 100 of 300 votes", "Lease: not valid")
+		c.says(at, []string{"crm_mon", "-1"}, "Current DC: NONE", "OFFLINE: [ ", "no quorum: 1 of 3 nodes", "Lease: not valid")
 	})
 }

@@ -21,7 +21,7 @@ func TestRemoveNode(t *testing.T) {
 			r := c.run(name, "cibadmin", "-Q")
 			return r.code == 0 && !strings.Contains(r.out, `uname="litsha23"`), r.String()
 		})
-		c.says(name, []string{"crm_mon", "-1"}, "2 nodes configured", "quorum: 200 of 200 votes")
+		c.says(name, []string{"crm_mon", "-1"}, "2 nodes configured", "quorum: 2 of 2 nodes")
 		if list := c.ok(name, "crm_node", "-l"); strings.Contains(list, "litsha23") {
 			t.Errorf("crm_node -l on %s: %s", name, list)
 		}

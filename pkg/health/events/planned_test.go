@@ -1,0 +1,110 @@
+package events
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/finding"
+)
+
+func edited(t *testing.T, s Snapshot, replace ...string) Snapshot {
+	var err error
+	if s.Root, err = cib.ParseText(strings.NewReplacer(replace...).Replace(s.Root.String()), "test"); err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func incident(tracker *Tracker, s Snapshot) (entries []Entry) {
+	for range 2 {
+		found, _ := tracker.Observe(s)
+		entries, s.Time, s.Changed = append(entries, found...), s.Time.Add(Quiet), false
+	}
+	return entries
+}
+
+func TestPlannedIncidents(t *testing.T) {
+	moved := cluster(t, 100, "b", "a", "b")
+	attribute := func(node, name, value string) Snapshot {
+		state := moved.Root.First("status").All("node_state")[node[0]-'a']
+		pair := cib.New("instance_attributes", "id", "i").WithChild(cib.New("nvpair", "id", "n", "name", name, "value", value))
+		s, status := moved, moved.Root.First("status")
+		s.Root = s.Root.WithReplaced(status, status.WithReplaced(state, state.WithChild(cib.New("transient_attributes", "id", node).WithChild(pair))))
+		return s
+	}
+	without := func(silence time.Duration) Snapshot {
+		s := cluster(t, 100, "b", "b")
+		s.Peers = []ccm.PeerStatus{{Name: "a", Status: "dead", Links: []ccm.LinkStatus{{Silence: silence}}}}
+		return s
+	}
+	restarted := func(s Snapshot) Snapshot {
+		s.View.Members[1].Incarnation++
+		return s
+	}
+	alone := func(stopping bool) Snapshot {
+		s := without(0)
+		s.View.Quorum, s.Stopping = false, stopping
+		return s
+	}
+	for name, c := range map[string]struct {
+		Snapshot
+		planned bool
+		says    string
+	}{
+		"standby":                        {attribute("a", "standby", "on"), true, "a was set to standby"},
+		"a move":                         {edited(t, moved, "<cib ", `<cib epoch="2" `), true, "configuration changed"},
+		"a shutdown":                     {without(0), true, "a shut down"},
+		"a crash":                        {without(10 * time.Second), false, "a stopped answering (10.0 s without an owner)"},
+		"a check fails":                  {attribute("a", "proxy", "failed"), false, "proxy of a"},
+		"a check passes again elsewhere": {attribute("b", "pingd", "1000"), true, "pingd of b"},
+		"a failure":                      {edited(t, moved, `rc-code="0"`, `rc-code="1"`), false, "failed on b"},
+		"a restart in place":             {restarted(cluster(t, 1, "a", "a", "b")), true, "the daemon on b restarted"},
+		"a daemon has crashed":           {restarted(cluster(t, 100, "a", "a", "b")), false, "the daemon on b restarted"},
+		"the cluster is stopped":         {alone(true), true, "lost quorum"},
+		"quorum is lost":                 {alone(false), false, "lost quorum"},
+	} {
+		tracker, start := &Tracker{Self: c.View.DC, Deadtime: 10 * time.Second}, cluster(t, 1, "a", "a", "b")
+		tracker.Observe(start)
+		tracker.Rest(start)
+		if got := incident(tracker, c.Snapshot); len(got) != 1 || got[0].Planned != c.planned || !strings.Contains(got[0].String(), c.says) {
+			t.Errorf("%s: want planned: %v, and %q: %#v", name, c.planned, c.says, got)
+		}
+	}
+}
+
+func TestOnlyARestartInPlaceFormsQuorumAsPlanned(t *testing.T) {
+	for _, inPlace := range []bool{false, true} {
+		tracker, alone := &Tracker{Self: "a", InPlace: inPlace}, cluster(t, 1, "", "a")
+		alone.View.Quorum = false
+		tracker.Observe(alone)
+		if got := incident(tracker, cluster(t, 2, "a", "a", "b")); len(got) != 1 || got[0].Planned != inPlace {
+			t.Errorf("in place: %v: %#v", inPlace, got)
+		}
+	}
+}
+
+func TestFaults(t *testing.T) {
+	log, _ := Open(t.TempDir())
+	down := func(server string) finding.Finding { return finding.RealServerDown.New("web", server, "a", "refused") }
+	planned := finding.Maintenance.New("a")
+	planned.Planned = true
+	for i, step := range []struct {
+		found finding.List
+		want  string
+	}{
+		{finding.List{planned, finding.Standby.New("a"), finding.NodeDown.New("b", "offline")}, "[]"},
+		{finding.List{down("x")}, "[x (not over yet)]"},
+		{finding.List{down("x"), down("y")}, "[x (not over yet) y (not over yet)]"},
+		{nil, "[x (over after 20 s) y (over after 10 s)]"},
+		{finding.List{down("x")}, "[y (over after 10 s) x (not over yet) (2 times in a row)]"},
+	} {
+		log.Add(Faults(fmt.Sprint("dc", i), log.Entries(), step.found, time.Unix(int64(10*i), 0))...)
+		if got := strings.NewReplacer("degraded: web: real server ", "", " is down as seen from a: refused", "").Replace(fmt.Sprint(log.Entries())); got != step.want {
+			t.Errorf("step %d: %s, want %s", i, got, step.want)
+		}
+	}
+}
