@@ -60,7 +60,7 @@ func (a *assessment) markPlanned() {
 		case f.Is(finding.QuorumLost):
 			absent := slices.DeleteFunc(slices.Clone(a.Nodes), func(n Node) bool { return n.State != Offline && n.State != Unclean })
 			f.Planned = len(absent) > 0 && !slices.ContainsFunc(absent, func(n Node) bool { return !a.rebooting(n.Name) })
-		case f.Is(finding.NoSyncStandby): // a standby with a fault has a finding of its own
+		case f.Is(finding.NoSyncStandby, finding.HangsEverywhere): // the standbys that are left have findings of their own
 			f.Planned = slices.ContainsFunc(a.Nodes, func(n Node) bool { return !n.Arbiter && a.inPlannedWork(n.Name) })
 		}
 		a.Findings[i] = f
