@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/pkg/finding"
+	"github.com/quorate/quorate/pkg/health/loss"
 )
 
 func TestFollowing(t *testing.T) {
@@ -30,8 +31,12 @@ func TestFollowing(t *testing.T) {
 		"no leader":    {attributes: "a:lead=failed b:lead=failed c:lead=failed", state: finding.Down, has: finding.ResourceDown},
 		"no successor": {attributes: "b:lead=ok", inNode: map[string]string{"a": standby("x"), "c": standby("y")}, state: finding.Degraded, has: finding.NoFailover, goes: "nowhere"},
 	} {
-		r, err := Assess(scene{options: set("cluster_property_set", "q", "sticky-resources", "true"), resources: tracker + primitive("vip") + primitive("app"),
-			constraints: rules, attributes: c.attributes, inNode: c.inNode}.input(t))
+		in := scene{options: set("cluster_property_set", "q", "sticky-resources", "true"), resources: tracker + primitive("vip") + primitive("app"),
+			constraints: rules, attributes: c.attributes, inNode: c.inNode}.input(t)
+		if a, err := loss.OnlyUnfit(loss.Input{Root: in.Root, Now: in.Now}); err != nil || len(a.Unfit) > 0 {
+			t.Errorf("%s: events and alerts get %+v, %v", name, a, err)
+		}
+		r, err := Assess(in)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -10,7 +10,8 @@ import (
 
 // withoutFollows removes the rules of the checks that pass on one node only. The service behind such
 // a check elects another node after a loss, so what remains to be judged is all the rest.
-func withoutFollows(root *cib.Element, follows []plan.Follow) *cib.Element {
+func withoutFollows(root *cib.Element) *cib.Element {
+	follows := plan.Follows(root)
 	if len(follows) == 0 {
 		return root
 	}

@@ -79,12 +79,10 @@ func (e Effect) Fails() bool {
 // Analyze works out the loss of each online node.
 func Analyze(in Input) (*Analysis, error) {
 	follows := plan.Follows(in.Root)
-	in.Root = withoutFollows(in.Root, follows)
-	res, err := schedule(in.Root, in.Now, false)
+	c, err := load(in)
 	if err != nil {
 		return nil, err
 	}
-	c := newCluster(in, res)
 	out := &Analysis{Unfit: c.unfit(), Until: c.until}
 	for _, n := range c.nodes {
 		if !n.Online() || n.Unclean() {
@@ -103,6 +101,16 @@ func Analyze(in Input) (*Analysis, error) {
 		out.Losses = append(out.Losses, l)
 	}
 	return out, nil
+}
+
+// load returns the cluster that an analysis starts from.
+func load(in Input) (*cluster, error) {
+	in.Root = withoutFollows(in.Root)
+	res, err := schedule(in.Root, in.Now, false)
+	if err != nil {
+		return nil, err
+	}
+	return newCluster(in, res), nil
 }
 
 func schedule(root *cib.Element, now time.Time, explain bool) (*pengine.Result, error) {

@@ -64,11 +64,10 @@ func (c *cluster) unfit() (out []Reason) {
 
 // OnlyUnfit is [Analyze] without the losses, which are nearly all of its work.
 func OnlyUnfit(in Input) (*Analysis, error) {
-	res, err := schedule(in.Root, in.Now, false)
+	c, err := load(in)
 	if err != nil {
 		return nil, err
 	}
-	c := newCluster(in, res)
 	return &Analysis{Unfit: c.unfit(), Until: c.until}, nil
 }
 
