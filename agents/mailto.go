@@ -100,7 +100,7 @@ func sendMail(ctx context.Context, c *request, what string) error {
 	}
 	l := mailer.Letter{Host: host, To: to, Subject: subject, Body: body}
 	if _, err := exec.LookPath("sendmail"); err == nil {
-		args, input := l.ForSendmail()
+		args, input := l.ForSendmail(ctx)
 		_, err = c.invoke(ctx, invocation{args: append([]string{"sendmail"}, args...), input: input})
 		return err
 	}

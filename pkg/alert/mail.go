@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"crypto/x509"
 	"fmt"
+	"os"
 	"time"
 
 	"github.com/quorate/quorate/pkg/sys/mailer"
@@ -17,12 +18,16 @@ var sendmail = "/usr/sbin/sendmail"
 var roots *x509.CertPool
 
 func (j Job) mail(ctx context.Context) error {
+	host, err := os.Hostname() // the node's name may be another
+	if err != nil {
+		return err
+	}
 	m, t := j.Message, j.Target
-	l := mailer.Letter{From: t.From, Account: "quorate", Host: m.Node, To: t.recipients(), Subject: m.Subject,
+	l := mailer.Letter{From: t.From, Account: "quorate", Host: host, To: t.recipients(), Subject: m.Subject,
 		Body: fmt.Sprintf("%s\n\nTime: %s\nSent by: %s\n", m.Text, m.Time.Format(time.RFC3339), m.Node),
 		ID:   fmt.Sprintf("%.16x", sha256.Sum256([]byte(t.Name+m.ID+m.Time.String())))}
 	if t.Server == "" {
-		args, input := l.ForSendmail()
+		args, input := l.ForSendmail(ctx)
 		return run(ctx, j.Account, []byte(input), nil, sendmail, args...)
 	}
 	if err := (mailer.Server{Address: t.Server, User: t.User, Password: j.Secret, Roots: roots}).Send(ctx, l); err != nil {

@@ -55,7 +55,7 @@ func (m *Mail) Send(ctx context.Context) error {
 	}
 	l := mailer.Letter{From: m.From, Account: "root", Host: host, To: m.To, Subject: "[" + host + "] " + m.Subject, Body: m.Text}
 	if m.SMTP == "" {
-		args, input := l.ForSendmail()
+		args, input := l.ForSendmail(ctx)
 		c := exec.CommandContext(ctx, "sendmail", args...)
 		c.Stdin = strings.NewReader(input)
 		if out, err := realtime.CombinedOutput(c); err != nil {

@@ -2,6 +2,8 @@
 package mailer
 
 import (
+	"cmp"
+	"context"
 	"mime"
 	"mime/quotedprintable"
 	"net/mail"
@@ -16,7 +18,7 @@ type Letter struct {
 	// From is the sender that the user has chosen, perhaps with a name. Without one it is Account
 	// at Host, and without that too sendmail chooses.
 	From, Account string
-	// Host is the name of this machine.
+	// Host is the name of this machine. Its domain is looked up if it has none.
 	Host          string
 	To            []string
 	Subject, Body string
@@ -66,7 +68,10 @@ func (l Letter) text() string {
 
 // ForSendmail returns the arguments and the input of that program. The caller runs it,
 // with its own account, environment and time limit.
-func (l Letter) ForSendmail() (args []string, input string) {
+func (l Letter) ForSendmail(ctx context.Context) (args []string, input string) {
+	if l.Account != "" {
+		l.Host = cmp.Or(fullName(ctx, l.Host), l.Host)
+	}
 	args = []string{"-i"}
 	if l.From != "" {
 		args = append(args, "-f", l.envelope())

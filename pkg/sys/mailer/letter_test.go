@@ -12,7 +12,7 @@ import (
 
 func TestTextStaysText(t *testing.T) {
 	l := Letter{From: "a@x\rBcc: spy@x", To: []string{"-b@x", "c@x"}, Subject: strings.Repeat("Büro ", 300) + "\r\nBcc: spy@x", Body: "für a=b\n.\n"}
-	args, input := l.ForSendmail()
+	args, input := l.ForSendmail(t.Context())
 	m, err := mail.ReadMessage(strings.NewReader(input))
 	if err != nil {
 		t.Fatal(err)

@@ -1,6 +1,7 @@
 package mailer
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -28,10 +29,12 @@ type Server struct {
 
 // Send hands a letter over, with TLS if the server offers it.
 func (s Server) Send(ctx context.Context, l Letter) error {
+	name := fullName(ctx, l.Host)
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", s.Address)
 	if err != nil {
 		return err
 	}
+	l.Host = cmp.Or(name, addressLiteral(conn)) // strict servers refuse a short name, in the greeting and in the sender
 	raw := conn
 	defer raw.Close()
 	defer context.AfterFunc(ctx, func() { raw.Close() })()
