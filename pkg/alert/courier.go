@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/quorate/quorate/pkg/finding"
 )
 
 const (
@@ -34,6 +36,8 @@ type Claim struct {
 type Answer struct {
 	Told bool `json:"told,omitempty"`
 	Busy bool `json:"busy,omitempty"`
+	// Open are the faults that it knows the receiver to have been told of last, perhaps in another partition.
+	Open finding.List `json:"open,omitempty"`
 }
 
 // Courier delivers the messages that no other node of the partition does.
@@ -63,6 +67,7 @@ type lane struct {
 	told    []string
 	busy    string
 	failure error
+	open    finding.List
 }
 
 type parcel struct {
@@ -95,12 +100,17 @@ func (c *Courier) Configure(ctx context.Context, targets []Target) {
 }
 
 // Post queues a message for every target.
-func (c *Courier) Post(m Message) {
+func (c *Courier) Post(m Message) { c.post(m, func(Target) bool { return true }) }
+
+// Remind queues a health that has been told already, for the targets that would forget it.
+func (c *Courier) Remind(m Message) { c.post(m, Target.Reminded) }
+
+func (c *Courier) post(m Message, wanted func(Target) bool) {
 	due := time.Now().Add(time.Duration(c.Rank()) * turn)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for name, l := range c.lanes {
-		if slices.Contains(l.told, m.ID) || slices.ContainsFunc(l.queue, func(p *parcel) bool { return p.ID == m.ID }) {
+		if !wanted(l.target) || slices.Contains(l.told, m.ID) || slices.ContainsFunc(l.queue, func(p *parcel) bool { return p.ID == m.ID }) {
 			continue
 		}
 		if m.Kind == AboutHealth { // an outdated health must not arrive after the present one
@@ -127,12 +137,15 @@ func (c *Courier) Hear(claim Claim) Answer {
 		return Answer{}
 	}
 	if claim.Told {
+		if i := slices.IndexFunc(l.queue, func(p *parcel) bool { return p.ID == claim.ID }); i >= 0 {
+			l.remember(l.queue[i].Message)
+		}
 		l.delivered(claim.ID)
 	}
 	if claim.Recovered {
 		l.failure = nil
 	}
-	return Answer{Told: slices.Contains(l.told, claim.ID), Busy: l.busy == claim.ID}
+	return Answer{Told: slices.Contains(l.told, claim.ID), Busy: l.busy == claim.ID, Open: l.open}
 }
 
 // Test makes one attempt from this node, whatever the others do.
@@ -154,6 +167,33 @@ func (c *Courier) Failure(name string) error {
 		return l.failure
 	}
 	return nil
+}
+
+// remember notes the faults of a message that has been delivered. They are cut short, because they go into answers.
+func (l *lane) remember(m Message) {
+	if m.Kind != AboutHealth {
+		return
+	}
+	l.open = nil
+	for _, f := range m.Findings {
+		f.Text, f.Remedy = line(f.Text, subjectWidth), ""
+		l.open = append(l.open, f)
+	}
+}
+
+// resolved returns the faults that the receiver has been told of by any node, and that a health no longer has.
+func resolved(m Message, answers []Answer) (out finding.List) {
+	for _, a := range answers {
+		for _, f := range a.Open {
+			same := func(g finding.Finding) bool {
+				return f.Level == g.Level && f.Code == g.Code && f.Cause == g.Cause && f.Subject == g.Subject && f.Object == g.Object
+			}
+			if m.Kind == AboutHealth && !slices.ContainsFunc(m.Findings, same) && !slices.ContainsFunc(out, same) {
+				out = append(out, f)
+			}
+		}
+	}
+	return out
 }
 
 func (l *lane) drop(id string) {
@@ -200,6 +240,7 @@ func (c *Courier) next(l *lane) (p *parcel, t Target, later <-chan time.Time) {
 func (c *Courier) attempt(ctx context.Context, l *lane, t Target, p *parcel) {
 	claim := Claim{Alert: t.Name, ID: p.ID}
 	answers := c.Ask(ctx, claim)
+	own := c.Hear(claim)
 	switch {
 	case slices.ContainsFunc(answers, func(a Answer) bool { return a.Told }):
 		c.Hear(Claim{Alert: t.Name, ID: p.ID, Told: true})
@@ -208,10 +249,12 @@ func (c *Courier) attempt(ctx context.Context, l *lane, t Target, p *parcel) {
 		// Two nodes that claim at the same moment both give way, for different times.
 		p.due = time.Now().Add(time.Duration(c.Rank()+1) * turn)
 		return
-	case c.Hear(claim).Told: // by a node that finished while this one asked
+	case own.Told: // by a node that finished while this one asked
 		return
 	}
-	err := c.Deliver(ctx, t, p.Message)
+	m := p.Message
+	m.Resolved = resolved(m, append(answers, own))
+	err := c.Deliver(ctx, t, m)
 	if ctx.Err() != nil {
 		return
 	}
@@ -219,6 +262,7 @@ func (c *Courier) attempt(ctx context.Context, l *lane, t Target, p *parcel) {
 	claim.Told, claim.Recovered, l.failure = err == nil, l.failure != nil, err
 	switch {
 	case err == nil:
+		l.remember(m)
 		l.delivered(p.ID)
 	case p.attempts < len(retries):
 		c.Log.Warn(fmt.Sprintf("alert %s: %v; this node tries again in %v", t.Name, err, retries[p.attempts]))

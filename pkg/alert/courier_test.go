@@ -159,6 +159,54 @@ func TestOneNodeDelivers(t *testing.T) {
 	}
 }
 
+// A node has told of its own partition. The node that delivers after the reunion resolves that too.
+func TestFaultsAreResolvedByAnyNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPartition(t)
+		var got []string
+		for _, c := range p.nodes {
+			c.Deliver = func(_ context.Context, to Target, m Message) error {
+				p.with(func() { got = append(got, fmt.Sprint(to.Name, " ", m.ID, codes(m.Findings), codes(m.Resolved))) })
+				return nil
+			}
+			c.Configure(t.Context(), []Target{{Name: "a", Template: "alertmanager"}, {Name: "b"}})
+		}
+		tell := func(post func(*Courier, Message), nodes []int, id string, faults ...string) {
+			m := Message{ID: id, Kind: AboutHealth}
+			for _, code := range faults {
+				m.Findings = append(m.Findings, finding.Finding{Code: code, Text: id})
+			}
+			p.with(func() {
+				p.dead = slices.DeleteFunc([]int{0, 1, 2}, func(i int) bool { return slices.Contains(nodes, i) })
+			})
+			for _, i := range nodes {
+				post(p.nodes[i], m)
+			}
+			time.Sleep(time.Minute)
+		}
+		tell((*Courier).Post, []int{0, 1}, "1", "offline", "unfit")
+		tell((*Courier).Remind, []int{0, 1}, "2", "offline", "unfit")
+		tell((*Courier).Post, []int{2}, "3", "no-quorum")
+		tell((*Courier).Post, []int{0, 1, 2}, "4", "unfit")
+		tell((*Courier).Post, []int{1, 2}, "5")
+		want := []string{"a 1[offline unfit] []", "a 2[offline unfit] []", "a 3[no-quorum] []", "a 4[unfit] [no-quorum offline]", "a 5[] [unfit]",
+			"b 1[offline unfit] []", "b 3[no-quorum] []", "b 4[unfit] [no-quorum offline]", "b 5[] [unfit]"}
+		p.with(func() {
+			if slices.Sort(got); !slices.Equal(got, want) {
+				t.Errorf("delivered (alert, message, faults, resolved):\n%q, want\n%q", got, want)
+			}
+		})
+	})
+}
+
+func codes(found finding.List) (out []string) {
+	for _, f := range found {
+		out = append(out, f.Code)
+	}
+	slices.Sort(out)
+	return out
+}
+
 func TestHealthIsToldOnceItSettles(t *testing.T) {
 	lost := func(node, text string) finding.List {
 		return finding.List{{Level: finding.Degraded, Code: "node-offline", Subject: node, Text: text}}
@@ -191,6 +239,9 @@ func TestHealthIsToldOnceItSettles(t *testing.T) {
 	expect("a failover", look(down, lost("n1", "1 s"), lost("n1", "6 s"), lost("n1", "11 s"), lost("n1", "16 s")), finding.Degraded)
 	w = Watch{}
 	expect("another node judges", look(lost("n1", ""), lost("n1", ""), lost("n1", ""), lost("n1", "")))
+	if m := Reminder("c", told, lost("n1", "1 h"), now); m == nil || m.Subject != "[c] DEGRADED: 1 h" || Reminder("c", told, down, now) != nil {
+		t.Errorf("a reminder is only of what was told: %+v", m)
+	}
 	expect("recovery", look(nil, nil, nil, nil), finding.Healthy)
 	expect("flapping", look(slices.Repeat([]finding.List{down, lost("n2", "")}, 7)...), finding.Down)
 }

@@ -78,13 +78,27 @@ func (w *Watch) Observe(cluster string, told Health, found finding.List, now tim
 		return nil, told
 	}
 	told = Health{Serial: told.Serial + 1, Digest: is}
-	m := Message{ID: fmt.Sprintf("health-%d-%x", told.Serial, now.UnixMicro()), Kind: AboutHealth, Cluster: cluster, Time: w.since, State: wrong.State()}
+	since := w.since
+	*w = Watch{}
+	return ofHealth(cluster, told, found, since, now), told
+}
+
+// Reminder returns the message that was last told, in today's words, if its faults last. Otherwise it returns nil.
+func Reminder(cluster string, told Health, found finding.List, now time.Time) *Message {
+	if wrong := faults(found); len(wrong) > 0 && digest(wrong) == told.Digest {
+		return ofHealth(cluster, told, found, now.Add(-Settle), now)
+	}
+	return nil
+}
+
+func ofHealth(cluster string, told Health, found finding.List, since, now time.Time) *Message {
+	wrong := faults(found)
+	m := Message{ID: fmt.Sprintf("health-%d-%x", told.Serial, now.UnixMicro()), Kind: AboutHealth, Cluster: cluster, Time: since, State: wrong.State()}
 	headline := strings.ToUpper(string(m.State))
 	if len(wrong) > 0 {
 		headline += ": " + wrong[0].Text
 	} else if found.State() != finding.Healthy {
 		headline += ", apart from planned work"
 	}
-	*w = Watch{}
-	return new(compose(m, headline, wrong)), told
+	return new(compose(m, headline, wrong))
 }

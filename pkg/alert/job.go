@@ -19,6 +19,8 @@ type Job struct {
 	Target  Target  `json:"target"`
 	Secret  string  `json:"secret"`
 	Message Message `json:"message"`
+	// Headers are the values of the secret headers.
+	Headers map[string]string `json:"headers,omitempty"`
 	// Account runs the program or sendmail; nil is that of this process.
 	Account *syscall.Credential `json:"account,omitempty"`
 }

@@ -209,13 +209,17 @@ func TestStoredTarget(t *testing.T) {
 		t.Errorf("as alert agents: %v, %v", agents, remarks)
 	}
 	set := secrets.Set{}.With(want.Entry("s3cret"), time.Now())
-	if secret, err := want.Secret(set); secret != "s3cret" {
-		t.Errorf("secret %q: %v", secret, err)
+	// The entry that 0.3.0 has stored for these settings.
+	if got := want.Entry("").Name; got != "01d6850b996f40ac2e52c52f4556d1928afdfb249fe7de773986864656d3b534" {
+		t.Errorf("the entry is called %s", got)
+	}
+	if job, err := want.Job(set); job.Secret != "s3cret" {
+		t.Errorf("secret %q: %v", job.Secret, err)
 	}
 	for i := range want.settings() {
 		edited := want
 		*edited.settings()[i].value += "x"
-		if _, err := edited.Secret(set); err == nil {
+		if _, err := edited.Job(set); err == nil {
 			t.Errorf("%+v gets the secret", edited)
 		}
 	}

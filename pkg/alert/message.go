@@ -35,6 +35,8 @@ type Message struct {
 	Text     string        `json:"text"`
 	State    finding.Level `json:"state,omitempty"`
 	Findings finding.List  `json:"findings,omitempty"`
+	// Resolved are the findings of the previous health that have gone. The [Courier] fills it in.
+	Resolved finding.List `json:"resolved,omitempty"`
 }
 
 const (

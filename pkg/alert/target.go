@@ -11,11 +11,11 @@ import (
 	"fmt"
 	"net"
 	"net/mail"
-	"net/url"
 	"path/filepath"
 	"strconv"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/auth/secrets"
@@ -31,7 +31,7 @@ const (
 	Program Kind = "program"
 )
 
-// Target is an alert without its secret, which is a webhook's URL or the password for SMTP.
+// Target is an alert without its secrets: a webhook's URL and some of its headers, or the password for SMTP.
 type Target struct {
 	Name string `json:"name"`
 	Kind Kind   `json:"kind"`
@@ -41,6 +41,11 @@ type Target struct {
 	// Server is HOST:PORT; without it, mail goes to sendmail.
 	Server string `json:"server,omitempty"`
 	User   string `json:"user,omitempty"`
+	// Template names a ready template of a webhook. Body and Headers replace its parts;
+	// Headers is made by [Target.AddHeader].
+	Template string `json:"template,omitempty"`
+	Body     string `json:"body,omitempty"`
+	Headers  string `json:"headers,omitempty"`
 }
 
 type setting struct {
@@ -52,7 +57,8 @@ type setting struct {
 const prefix = "quorate-"
 
 func (t *Target) settings() []setting {
-	return []setting{{"kind", (*string)(&t.Kind)}, {"to", &t.To}, {"from", &t.From}, {"smtp", &t.Server}, {"smtp-user", &t.User}}
+	return []setting{{"kind", (*string)(&t.Kind)}, {"to", &t.To}, {"from", &t.From}, {"smtp", &t.Server}, {"smtp-user", &t.User},
+		{"template", &t.Template}, {"body", &t.Body}, {"headers", &t.Headers}}
 }
 
 // Element returns the target for the CIB. To Pacemaker and to older members it is a
@@ -115,13 +121,29 @@ func (t Target) Entry(secret string) secrets.Entry {
 	return secrets.Entry{Resource: "alert:" + t.Name, Name: fmt.Sprintf("%x", h.Sum(nil)), Value: secret}
 }
 
-// Secret returns what root has stored for exactly this target.
-func (t Target) Secret(set secrets.Set) (string, error) {
-	e := t.Entry("")
-	if secret := set.Get(e.Resource, e.Name).Value; secret != "" {
-		return secret, nil
+// Job returns an attempt without its message, with what root has stored for exactly this target.
+func (t Target) Job(set secrets.Set) (j Job, err error) {
+	stored := func(e secrets.Entry) string {
+		value := set.Get(e.Resource, e.Name).Value
+		if value == "" {
+			err = errors.New("this node has no record that root added it with these settings; repeat quorate alert add")
+		}
+		return value
 	}
-	return "", errors.New("this node has no record that root added it with these settings; repeat quorate alert add")
+	j = Job{Target: t, Secret: stored(t.Entry("")), Headers: map[string]string{}}
+	for _, name := range t.SecretHeaders() {
+		j.Headers[name] = stored(t.HeaderEntry(name, ""))
+	}
+	return j, err
+}
+
+// Deletions returns the entries that delete the target's secrets.
+func (t Target) Deletions() []secrets.Entry {
+	out := []secrets.Entry{t.Entry("")}
+	for _, name := range t.SecretHeaders() {
+		out = append(out, t.HeaderEntry(name, ""))
+	}
+	return out
 }
 
 // Check refuses a target that cannot work. Its errors do not quote the secret.
@@ -130,8 +152,9 @@ func (t Target) Check(secret string) error {
 		return fmt.Errorf("%q cannot be a name: use letters, digits, '-', '_' and '.', and begin with a letter", t.Name)
 	}
 	for _, s := range t.settings() {
-		if strings.ContainsFunc(*s.value, unicode.IsControl) {
-			return fmt.Errorf("%q has a control character", *s.value)
+		multiline := s.value == &t.Body || s.value == &t.Headers
+		if !utf8.ValidString(*s.value) || strings.ContainsFunc(*s.value, func(r rune) bool { return unicode.IsControl(r) && !(multiline && strings.ContainsRune("\t\r\n", r)) }) {
+			return fmt.Errorf("the setting %s has a control character, or is not UTF-8", s.name)
 		}
 	}
 	if err := secrets.CheckValue(secret); err != nil {
@@ -141,9 +164,7 @@ func (t Target) Check(secret string) error {
 	case Mail:
 		return t.checkMail()
 	case Webhook:
-		if u, err := url.Parse(secret); err != nil || u.Hostname() == "" || u.Scheme != "http" && u.Scheme != "https" {
-			return errors.New("the webhook is not a URL such as https://HOST/PATH")
-		}
+		return t.checkWebhook(secret)
 	case Program:
 		if !filepath.IsAbs(t.To) {
 			return fmt.Errorf("%q is not an absolute path", t.To)

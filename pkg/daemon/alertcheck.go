@@ -58,9 +58,9 @@ func (n *notifier) inspect(config *alertConfig, programs *alert.Programs) (out f
 		}
 	}
 	for _, t := range config.targets {
-		secret, err := n.secret(t)
+		job, err := n.job(t)
 		if err == nil {
-			err = t.Check(secret)
+			err = t.Check(job.Secret)
 		}
 		if path := t.Needs(); err == nil && path != "" {
 			user, account, missing := programAccount()

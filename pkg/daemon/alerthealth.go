@@ -30,6 +30,8 @@ const (
 type healthNews struct {
 	Told    alert.Health   `json:"told"`
 	Message *alert.Message `json:"message,omitempty"`
+	// Reminder has a field of its own, because an earlier release would send a Message to everybody.
+	Reminder *alert.Message `json:"reminder,omitempty"`
 }
 
 // learn takes what another node knows to have been told, and returns the newest.
@@ -48,6 +50,9 @@ func (n *notifier) heard(text string) *client.Response {
 	if news.Message != nil {
 		n.courier.Post(*news.Message)
 		notice(n.rejudge) // which stores it
+	}
+	if news.Reminder != nil {
+		n.courier.Remind(*news.Reminder)
 	}
 	return apiserver.JSON(n.learn(news.Told), nil)
 }
@@ -123,8 +128,23 @@ func (n *notifier) judge(watch *alert.Watch, verdict func(context.Context) (*hea
 		found = report.Findings
 	}
 	n.exchange(members, healthNews{})
-	if m, told := watch.Observe(d.info.conf.Cluster, n.learn(alert.Health{}), found, time.Now()); m != nil {
+	if m, told := watch.Observe(n.config.Load().cluster, n.learn(alert.Health{}), found, time.Now()); m != nil {
 		n.courier.Post(*m)
 		n.exchange(members, healthNews{Told: told, Message: m})
+	} else {
+		n.remind(members, found)
+	}
+}
+
+// remind repeats the faults that last, for the receivers that would forget them.
+func (n *notifier) remind(members []string, found finding.List) {
+	config := n.config.Load()
+	if !slices.ContainsFunc(config.targets, alert.Target.Reminded) || time.Since(n.reminded) < judgeEvery/2 {
+		return
+	}
+	if m := alert.Reminder(config.cluster, n.learn(alert.Health{}), found, time.Now()); m != nil {
+		n.reminded = time.Now()
+		n.courier.Remind(*m)
+		n.exchange(members, healthNews{Reminder: m})
 	}
 }

@@ -33,7 +33,7 @@ func (d *Daemon) configureAlerts() {
 		}
 	}
 	d.alerts.Configure(agents)
-	d.observer.alerts.configure(&alertConfig{targets: alert.Targets(d.replica.Root()), agents: agents})
+	d.observer.alerts.configure(&alertConfig{cluster: alert.ClusterName(d.replica.Root(), d.info.conf.Cluster), targets: alert.Targets(d.replica.Root()), agents: agents})
 }
 
 func (d *Daemon) alert(e cibalert.Event) {

@@ -42,12 +42,15 @@ type notifier struct {
 	// recheck and rejudge wake checkAlerts and watchHealth.
 	recheck, rejudge chan struct{}
 	life             context.Context
+	// reminded belongs to watchHealth.
+	reminded time.Time
 
 	mu   sync.Mutex
 	told alert.Health
 }
 
 type alertConfig struct {
+	cluster string
 	targets []alert.Target
 	agents  []cibalert.Agent
 }
@@ -115,7 +118,7 @@ func (n *notifier) tell(entries []events.Entry, before *ccm.View) {
 		return
 	}
 	for _, e := range entries {
-		m, ok := alert.OfEvent(n.d.info.conf.Cluster, e)
+		m, ok := alert.OfEvent(n.config.Load().cluster, e)
 		// Each node of a partition notes its own loss of quorum. The view that they
 		// had in common makes those one message.
 		if len(e.Findings) > 0 {
@@ -130,26 +133,27 @@ func (n *notifier) tell(entries []events.Entry, before *ccm.View) {
 	}
 }
 
-// secret returns what root has stored for a target.
-func (n *notifier) secret(t alert.Target) (string, error) {
-	if secret, err := t.Secret(n.d.secrets.learn(nil)); err == nil {
-		return secret, nil
+// job returns a target with what root has stored for it.
+func (n *notifier) job(t alert.Target) (alert.Job, error) {
+	if job, err := t.Job(n.d.secrets.learn(nil)); err == nil {
+		return job, nil
 	}
 	stored, err := secrets.Load(secrets.File(n.d.opts.StateDir)) // just after the start
 	if err != nil {
-		return "", err
+		return alert.Job{}, err
 	}
-	return t.Secret(n.d.secrets.learn(stored))
+	return t.Job(n.d.secrets.learn(stored))
 }
 
 // deliver makes one attempt in a process of its own, so that TLS and the list of authorities
 // take neither the daemon's class nor its memory. The process outlives a daemon that stops.
-func (n *notifier) deliver(ctx context.Context, t alert.Target, m alert.Message) (err error) {
-	m.Node = n.d.opts.Self
-	job := alert.Job{Target: t, Message: m}
-	if job.Secret, err = n.secret(t); err != nil {
+func (n *notifier) deliver(ctx context.Context, t alert.Target, m alert.Message) error {
+	job, err := n.job(t)
+	if err != nil {
 		return err
 	}
+	m.Node = n.d.opts.Self
+	job.Message = m
 	if t.Needs() != "" {
 		if _, job.Account, err = programAccount(); err != nil {
 			return err
@@ -176,7 +180,7 @@ func (n *notifier) test(name string) error {
 	defer notice(n.recheck)
 	for _, t := range config.targets {
 		if t.Name == name {
-			return n.courier.Test(ctx, t, alert.OfTest(d.info.conf.Cluster, d.opts.Self, name, time.Now()))
+			return n.courier.Test(ctx, t, alert.OfTest(config.cluster, d.opts.Self, name, time.Now()))
 		}
 	}
 	id, _ := snapshot(d, func() string { return d.idOfNode(d.opts.Self) })

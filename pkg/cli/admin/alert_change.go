@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -13,7 +14,9 @@ import (
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/runner"
 	"github.com/quorate/quorate/pkg/client/adminapi"
+	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/edit"
+	"github.com/quorate/quorate/pkg/sys/bounded"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
@@ -27,21 +30,27 @@ func newRunner(env *cli.Env, c *cobra.Command) *runner.Runner {
 
 func newAdd(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{Use: "add NAME --mail ADDRESS | --webhook URL | --program PATH", Short: "add or replace an alert", Args: cobra.ExactArgs(1),
-		Long: `add needs root. The URL of a webhook and the password for SMTP are secrets: they are
-kept on each node outside the CIB, and never shown. The password is read from standard
-input, and so is the URL with --webhook -.`,
+		Long: `add needs root. The URL of a webhook, headers such as Authorization, and the password for
+SMTP are secrets: they are kept on each node outside the CIB, and never shown. The password
+is read from standard input. So is a URL or a header's value that is given as -, one to a
+line and the URL first; such a header is secret whatever its name.`,
 		Example: `  quorate alert add ops --mail ops@example.org
   quorate alert add ops --mail ops@example.org --smtp mail.example.org:587 --smtp-user cluster
   quorate alert add chat --webhook https://chat.example.org/hooks/TOKEN
+  quorate alert add am --webhook http://monitor.example.org:9093 --template alertmanager
+  quorate alert add sms --webhook https://sms.example.org/send --header 'Authorization: -' --body '{"message": "{{.Subject}}"}'
   quorate alert add pager --program /usr/local/bin/page`}
 	var t alert.Target
 	f := c.Flags()
 	to := f.StringSlice("mail", nil, "send mail to this `ADDRESS`; may be repeated")
-	hook := f.String("webhook", "", "post JSON to this `URL`")
+	hook := f.String("webhook", "", "post to this `URL`")
+	f.StringVar(&t.Template, "template", "", "post what the receiver of this `NAME` needs: "+strings.Join(alert.Templates(), ", "))
+	body := f.String("body", "", "post what this `TEMPLATE` makes; @FILE reads it from a file")
+	headers := f.StringArray("header", nil, "send this header, as `'NAME: VALUE'`; may be repeated")
 	program := f.String("program", "", "run the program at this `PATH`, which every node needs")
 	f.StringVar(&t.Server, "smtp", "", "the mail server, as `HOST:PORT` (default: the node's sendmail)")
 	f.StringVar(&t.User, "smtp-user", "", "log in to the mail server as `USER`")
-	f.StringVar(&t.From, "from", "", "the sender's `ADDRESS` (default: quorate@NODE)")
+	f.StringVar(&t.From, "from", "", "the sender's `ADDRESS` (default: quorate at the node's full name)")
 	r := newRunner(env, c)
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
 		t.Name = args[0]
@@ -55,29 +64,96 @@ input, and so is the URL with --webhook -.`,
 		if f.Changed("program") {
 			t.Kind, t.To, kinds = alert.Program, *program, kinds+1
 		}
+		ask := secretReader(env)
 		switch {
 		case kinds != 1:
 			return exitcode.Errorf(exitcode.Usage, "give one of --mail, --webhook and --program")
 		case t.Kind != alert.Mail && t.Server+t.User+t.From != "":
 			return exitcode.Errorf(exitcode.Usage, "--smtp, --smtp-user and --from go with --mail")
+		case t.Kind != alert.Webhook && (f.Changed("template") || f.Changed("body") || f.Changed("header")):
+			return exitcode.Errorf(exitcode.Usage, "--template, --body and --header go with --webhook")
 		case *hook == "-":
-			secret, err = cli.ReadSecret(env, "URL of the webhook: ")
+			secret, err = ask("URL of the webhook: ")
 		case t.User != "" && t.Server != "":
 			secret, err = cli.ReadSecret(env, fmt.Sprintf("Password of %s at %s: ", t.User, t.Server))
 		}
 		if err != nil {
 			return err
 		}
-		if err := t.Check(secret); err != nil {
+		if f.Changed("body") {
+			if t.Body, err = readBody(*body); err != nil {
+				return &exitcode.Exit{Code: exitcode.DataErr, Err: err}
+			}
+		}
+		hidden, err := addHeaders(&t, *headers, ask)
+		if err == nil {
+			err = t.Check(secret)
+		}
+		if err != nil {
 			return &exitcode.Exit{Code: exitcode.DataErr, Err: err}
 		}
-		return AddAlert(c.Context(), r, t, secret)
+		return AddAlert(c.Context(), r, t, secret, hidden...)
 	}
 	return c
 }
 
-// AddAlert adds or replaces an alert.
-func AddAlert(ctx context.Context, r *runner.Runner, t alert.Target, secret string) error {
+// secretReader returns a function that asks for one secret after the other. A pipe gives all at once, one to a line.
+func secretReader(env *cli.Env) func(question string) (string, error) {
+	var rest string
+	return func(question string) (line string, err error) {
+		if rest == "" {
+			rest, err = cli.ReadSecret(env, question)
+		}
+		line, rest, _ = strings.Cut(rest, "\n")
+		return strings.TrimSuffix(line, "\r"), err
+	}
+}
+
+func readBody(body string) (string, error) {
+	if path, isFile := strings.CutPrefix(body, "@"); isFile {
+		text, err := bounded.ReadArgument(path, bounded.Config)
+		if err != nil {
+			return "", err
+		}
+		body = diag.Decode(string(text))
+	}
+	if body == "" {
+		return "", errors.New("the body is empty")
+	}
+	return body, nil
+}
+
+// addHeaders is the last change of a target, because the entries of the secret headers, which it returns, depend on all settings.
+func addHeaders(t *alert.Target, headers []string, ask func(string) (string, error)) (entries []secrets.Entry, err error) {
+	hidden := map[string]string{}
+	for _, header := range headers {
+		name, value, _ := strings.Cut(header, ":")
+		value = strings.TrimSpace(value)
+		shown := value
+		if value == "-" || value != "" && alert.LooksSecret(name, value) {
+			shown = secrets.Placeholder
+		}
+		if name, err = t.AddHeader(name, shown); err == nil && value == "-" {
+			value, err = ask("Value of " + name + ": ")
+		}
+		if err != nil {
+			return nil, err
+		}
+		if shown == secrets.Placeholder {
+			hidden[name] = value
+		}
+	}
+	for name, value := range hidden {
+		if err := secrets.CheckValue(value); err != nil {
+			return nil, fmt.Errorf("the header %s: %w", name, err)
+		}
+		entries = append(entries, t.HeaderEntry(name, value))
+	}
+	return entries, nil
+}
+
+// AddAlert adds or replaces an alert. headers are the entries of its secret headers.
+func AddAlert(ctx context.Context, r *runner.Runner, t alert.Target, secret string, headers ...secrets.Entry) error {
 	var replaced *cib.Element
 	_, err := r.Run(ctx, func(root *cib.Element) (*edit.Change, error) {
 		replaced = find(root, t.Name)
@@ -86,7 +162,7 @@ func AddAlert(ctx context.Context, r *runner.Runner, t alert.Target, secret stri
 			return c, err
 		}
 		// Every member has the secret before the CIB refers to it.
-		return c, store(ctx, r.Env, t.Entry(secret))
+		return c, store(ctx, r.Env, append(headers, t.Entry(secret)))
 	})
 	if err != nil || r.DryRun {
 		return err
@@ -147,14 +223,14 @@ func newAlertRemove(env *cli.Env) *cobra.Command {
 	return c
 }
 
-func store(ctx context.Context, env *cli.Env, e secrets.Entry) error {
-	_, err := adminapi.Call(ctx, env.RunDir, "", adminapi.Request{Action: adminapi.SetSecrets, Secrets: []secrets.Entry{e}})
+func store(ctx context.Context, env *cli.Env, entries []secrets.Entry) error {
+	_, err := adminapi.Call(ctx, env.RunDir, "", adminapi.Request{Action: adminapi.SetSecrets, Secrets: entries})
 	return err
 }
 
-// forget deletes the secret of a target that is no longer in the CIB.
+// forget deletes the secrets of a target that is no longer in the CIB.
 func forget(ctx context.Context, env *cli.Env, t alert.Target) {
-	if err := store(ctx, env, t.Entry("")); err != nil {
+	if err := store(ctx, env, t.Deletions()); err != nil {
 		fmt.Fprintf(env.Stderr, "warning: the old secret of %s may still be stored: %v\n", t.Name, err)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"sync"
 	"text/tabwriter"
 
@@ -109,7 +110,7 @@ func describe(root, e *cib.Element) (kind, to string) {
 	case !ours: // its recipients are left out, because they are often URLs with tokens
 		return "agent", e.Get("path")
 	case t.Kind == alert.Webhook:
-		return string(t.Kind), mask.Hidden
+		return string(t.Kind), mask.Hidden + strings.TrimSuffix(" for "+t.Template, " for ")
 	case t.Server != "":
 		return string(t.Kind), t.To + " through " + t.Server
 	default:

@@ -102,9 +102,9 @@ func (a *applier) storeSecrets(ctx context.Context, list []secret) error {
 	return nil
 }
 
-// forget deletes the secret of an alert that is no longer in the CIB.
+// forget deletes the secrets of an alert that is no longer in the CIB.
 func (a *applier) forget(ctx context.Context, t alert.Target) {
-	if _, err := adminapi.Call(ctx, a.Env.RunDir, "", adminapi.Request{Action: adminapi.SetSecrets, Secrets: []secrets.Entry{t.Entry("")}}); err != nil {
+	if _, err := adminapi.Call(ctx, a.Env.RunDir, "", adminapi.Request{Action: adminapi.SetSecrets, Secrets: t.Deletions()}); err != nil {
 		fmt.Fprintf(a.Env.Stderr, "warning: the old secret of %s may still be stored: %v\n", t.Name, err)
 	}
 }

@@ -27,6 +27,7 @@ type options struct {
 	dir, self    string
 	iface        string
 	arbiter      string
+	cluster      string
 	undo, dryRun bool
 }
 
@@ -61,7 +62,7 @@ With --file, a cluster file gives the nodes, links, timers and key; run it on ea
 
 init can be repeated. Files that agree stay unchanged; another key, or the files of
 another cluster, are refused. Only timers are updated, and only while no daemon runs.`,
-		Example: `  quorate init alice bob carol
+		Example: `  quorate init --name shop alice bob carol
   quorate init alice=10.0.0.1 bob=10.0.0.2 --arbiter witness=10.0.0.9
   quorate init --file cluster.yaml
   quorate init --undo`,
@@ -102,11 +103,13 @@ another cluster, are refused. Only timers are updated, and only while no daemon 
 	o = newOptions(env, c)
 	c.Flags().StringVarP(&o.iface, "interface", "i", "", "network interface of the heartbeats, the same on all nodes (default: the one with this node's address, else eth0)")
 	c.Flags().StringVar(&o.arbiter, "arbiter", "", "a further machine, `NAME[=ADDRESS]`, that votes and runs no resources")
+	c.Flags().StringVar(&o.cluster, "name", "", "the cluster's `NAME`, with which its alerts begin (default: "+hacf.DefaultCluster+")")
 	c.Flags().StringVarP(&file, "file", "f", "", "take the cluster from this YAML `FILE` (- is standard input)")
 	c.Flags().StringVar(&key, "authkey", "", "a `REFERENCE` to the key, file:///PATH or env://NAME, in place of the file's authkey")
 	c.Flags().BoolVar(&asJSON, "json", false, "print the result as JSON, and all else on standard error")
 	c.MarkFlagsMutuallyExclusive("file", "interface")
 	c.MarkFlagsMutuallyExclusive("file", "arbiter")
+	c.MarkFlagsMutuallyExclusive("file", "name")
 	c.MarkFlagsMutuallyExclusive("json", "undo")
 	return c
 }
@@ -145,6 +148,10 @@ func (o *options) plan(ctx context.Context, args []string) (*Plan, error) {
 	}
 	p, err := NewPlan(nodes, cmp.Or(o.iface, "eth0"))
 	if err != nil {
+		return nil, err
+	}
+	p.cluster = o.cluster
+	if err := p.check(); err != nil {
 		return nil, err
 	}
 	if o.arbiter != "" {

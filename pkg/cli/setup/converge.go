@@ -122,6 +122,8 @@ func (o *options) agrees(ctx context.Context, w *wish, self string, have map[str
 		case err != nil:
 		case !conf.CRM.Enabled():
 			err = errors.New("this node is set up for haresources")
+		case w.cluster != "" && w.cluster != conf.Cluster:
+			err = fmt.Errorf("ha.cf calls the cluster %s, and the nodes know each other by that; to rename it for alerts, run: quorate crm_attribute -n cluster-name -v %s", conf.Cluster, w.cluster)
 		case have["authkeys"] == nil && w.authkeys == "":
 			err = fmt.Errorf("%s is missing, and a new key would not be the cluster's; copy it from another node", keyPath)
 		default:

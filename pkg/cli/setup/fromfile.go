@@ -22,6 +22,8 @@ type wish struct {
 	clusterfile.Membership
 	// source names the file, or the arguments.
 	source string
+	// cluster is the name for ha.cf, or "" if none is asked for.
+	cluster string
 	// authkeys is the text of that file, or "" if no key is given.
 	authkeys string
 	// plan makes the files, if they are needed.
@@ -34,7 +36,7 @@ func (o *options) wishOfArguments(ctx context.Context, args []string) (*wish, er
 	if err != nil {
 		return nil, exitcode.Errorf(exitcode.Usage, "quorate init: %w", err)
 	}
-	w := &wish{source: "the arguments", plan: func() (*Plan, error) { return p, nil }}
+	w := &wish{source: "the arguments", cluster: o.cluster, plan: func() (*Plan, error) { return p, nil }}
 	w.Interface = o.iface
 	for _, n := range p.Nodes {
 		if member := (clusterfile.Member{Name: n.Name, Addresses: []string{n.Address}}); n.Name == p.arbiter {

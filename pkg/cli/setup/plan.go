@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/netip"
 	"strings"
+	"unicode"
 )
 
 // Node is a member with its address on the heartbeat link.
@@ -21,6 +22,7 @@ type Plan struct {
 	Interface string `json:"if"`
 	Secret    string `json:"key"`
 
+	cluster  string            // its name, or ""
 	arbiter  string            // the one of Nodes that only votes, or ""
 	signOnly bool              // from an older release, whose key does not encrypt
 	longLog  bool              // from an older release, whose ha.cf has no style of the log
@@ -70,6 +72,11 @@ func (p *Plan) check() error {
 	if p.Interface == "" || strings.ContainsAny(p.Interface, "/ \t\n\r#") {
 		return fmt.Errorf("[%s] is not the name of a network interface", p.Interface)
 	}
+	if strings.ContainsFunc(p.cluster, func(r rune) bool {
+		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("-_.", r)
+	}) {
+		return fmt.Errorf("%q cannot be the name of the cluster: use letters, digits, '-', '_' and '.'", p.cluster)
+	}
 	if p.Secret == "" || strings.ContainsAny(p.Secret, " \t\n\r#") {
 		return errors.New("the key is not one word")
 	}
@@ -83,6 +90,9 @@ func (p *Plan) HACF() string {
 	}
 	var b strings.Builder
 	b.WriteString(Marker + "\n# It is the same on all nodes.\n\n")
+	if p.cluster != "" {
+		fmt.Fprintf(&b, "cluster\t%s\n", p.cluster)
+	}
 	for _, n := range p.Nodes {
 		directive := "node"
 		if n.Name == p.arbiter {

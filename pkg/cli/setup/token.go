@@ -30,13 +30,14 @@ type token struct {
 	SigningKey    string            `json:"key,omitempty"`
 	EncryptingKey string            `json:"aes,omitempty"`
 	Arbiter       string            `json:"arbiter,omitempty"`
+	Cluster       string            `json:"cluster,omitempty"`
 	BriefLog      bool              `json:"brief,omitempty"`
 	Files         map[string][]byte `json:"files,omitempty"`
 }
 
 // Token is the text from which join makes the same plan. It holds the key.
 func (p *Plan) Token() string {
-	t := token{Nodes: p.Nodes, Interface: p.Interface, EncryptingKey: p.Secret, Arbiter: p.arbiter, Files: p.copied, BriefLog: !p.longLog && p.copied == nil}
+	t := token{Nodes: p.Nodes, Interface: p.Interface, EncryptingKey: p.Secret, Arbiter: p.arbiter, Cluster: p.cluster, Files: p.copied, BriefLog: !p.longLog && p.copied == nil}
 	if p.signOnly {
 		t.SigningKey, t.EncryptingKey = p.Secret, ""
 	}
@@ -66,7 +67,7 @@ func ParseToken(text string) (*Plan, error) {
 	if json.NewDecoder(bytes.NewReader(b[:n])).Decode(&t) != nil {
 		return nil, ErrToken
 	}
-	p := &Plan{Nodes: t.Nodes, Interface: t.Interface, Secret: t.EncryptingKey, arbiter: t.Arbiter, longLog: !t.BriefLog}
+	p := &Plan{Nodes: t.Nodes, Interface: t.Interface, Secret: t.EncryptingKey, arbiter: t.Arbiter, cluster: t.Cluster, longLog: !t.BriefLog}
 	if t.SigningKey != "" {
 		p.Secret, p.signOnly = t.SigningKey, true
 	}

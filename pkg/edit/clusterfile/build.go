@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/alert"
 	"github.com/quorate/quorate/pkg/config/agentmeta"
 	"github.com/quorate/quorate/pkg/config/configcheck"
 	"github.com/quorate/quorate/pkg/config/diag"
@@ -174,17 +175,24 @@ func (b *builder) settings(root *cib.Element) *cib.Element {
 			root = appendTo(root, section, newSet(tag, id, list))
 		}
 	}
-	var fencing []field
+	var implied []field
 	options := b.top.get("options")
-	if v := b.top.get("fence"); v != nil && v.kind == kindText {
-		fencing = []field{{"stonith-enabled", v.line, text("false")}}
+	imply := func(key string, line int, name, value string) {
+		implied = append(implied, field{name, line, text(value)})
 		for _, f := range options.all() {
-			if cib.OptionName(f.name) == "stonith-enabled" {
-				b.add(f.line, "keep one of the two", "%s and \"fence: disable\" in line %d set the same option", f.name, v.line)
+			if cib.OptionName(f.name) == name {
+				b.add(f.line, "keep one of the two", "%s and %q in line %d set the same option", f.name, key, line)
 			}
 		}
 	}
-	set("crm_config", "cluster_property_set", bootstrapOptions, options, fencing)
+	if v := b.top.get("fence"); v != nil && v.kind == kindText {
+		imply("fence: disable", v.line, "stonith-enabled", "false")
+	}
+	// Not the cluster of ha.cf: the nodes know each other by that, and fence_scsi makes its keys from it.
+	if v := b.top.get("name"); v != nil {
+		imply("name", v.line, alert.NameOption, v.text)
+	}
+	set("crm_config", "cluster_property_set", bootstrapOptions, options, implied)
 	set("rsc_defaults", "meta_attributes", "rsc-options", b.top.get("defaults").get("meta"), nil)
 	set("op_defaults", "meta_attributes", "op-options", b.top.get("defaults").get("op"), nil)
 	return root

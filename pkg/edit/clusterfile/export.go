@@ -213,12 +213,16 @@ func (x *exporter) children(section string) []*cib.Element {
 
 func (x *exporter) file() *value {
 	top, rest := block(), map[string][]*cib.Element{}
+	options := x.options(rest)
+	if i := slices.IndexFunc(options, func(p edit.Pair) bool { return p.Name == alert.NameOption }); i >= 0 {
+		top.setText("name", options[i].Value)
+		options = slices.Delete(options, i, i+1)
+	}
 	top.set("nodes", x.nodes(rest))
 	x.members.addTo(top)
 	if schema := x.root.Get("validate-with"); schema != cib.Empty("").Get("validate-with") {
 		top.setText("schema", schema)
 	}
-	options := x.options(rest)
 	r := x.resources()
 	off := slices.Index(options, edit.Pair{Name: "stonith-enabled", Value: "false"})
 	if off >= 0 && r.fence.orNil() == nil {
@@ -304,7 +308,8 @@ func (x *exporter) defaults(section string, rest map[string][]*cib.Element) *val
 func (x *exporter) alerts(rest map[string][]*cib.Element) *value {
 	out := block()
 	for _, e := range x.children("alerts") {
-		if t, ok := alert.TargetOf(e); ok && t.Check("https://example.org") == nil && !x.isGeneral("alerts", e.ID()) {
+		// Text that looks like a secret is left to the CIB, which only the general form can say.
+		if t, ok := alert.TargetOf(e); ok && t.Body != inCIB && t.Check("https://example.org") == nil && !x.isGeneral("alerts", e.ID()) {
 			out.set(e.ID(), alertValue(t))
 		} else {
 			rest["alerts"] = append(rest["alerts"], e)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/pkg/alert"
 	"github.com/quorate/quorate/pkg/client/adminapi"
 	"github.com/quorate/quorate/pkg/lvs"
 )
@@ -104,16 +105,20 @@ func fileShape() *shape {
 		{"attributes", "node attributes, for rules", pairs},
 		{"utilization", "its capacity", pairs},
 	}}
-	alert := &shape{keys: []key{
+	target := &shape{keys: []key{
 		{"mail", "send mail to these addresses", someText},
 		{"from", "the sender's address", aText},
 		{"smtp", "the mail server, as HOST:PORT", aText},
 		{"smtp-user", "log in to the mail server as this user", aText},
 		{"smtp-password", "a reference to the password, such as file:///etc/smtp-password", aText},
 		{"webhook", "a reference to the URL to post to, such as env://HOOK", aText},
+		{"template", "post what this receiver needs", &shape{text: true, words: alert.Templates()}},
+		{"body", "a template of the body to post", aText},
+		{"headers", "headers of the post; a secret one is a reference", pairs},
 		{"program", "run the program at this path", aText},
 	}}
 	return &shape{extensions: true, keys: []key{
+		{"name", "the name of the cluster, with which its alerts begin", aText},
 		{"nodes", "the nodes, with their heartbeat addresses", &shape{items: aText, each: node}},
 		{"arbiter", "a further machine that votes and runs nothing, as NAME or NAME=ADDRESS", aText},
 		{"interface", "the network interface of the heartbeats", aText},
@@ -127,7 +132,7 @@ func fileShape() *shape {
 		{"resources", "the resources, by name", &shape{empty: true, each: resource}},
 		{"lvs", "the virtual services, by name", &shape{empty: true, each: serviceShape(keys)}},
 		{"postgres", "the PostgreSQL databases, by name", &shape{empty: true, each: databaseShape()}},
-		{"alerts", "whom the cluster tells, by name", &shape{empty: true, each: alert}},
+		{"alerts", "whom the cluster tells, by name", &shape{empty: true, each: target}},
 		{"cib", "what has no short form, by section of the CIB", general},
 	}}
 }

@@ -79,7 +79,7 @@ func (s Secret) Value(dir string) (string, error) {
 		return s.Entry.Value, nil
 	}
 	secret, err := ReadReference(s.Reference, dir)
-	if err == nil && s.Alert != nil {
+	if err == nil && s.Alert != nil && s.Entry == s.Alert.Entry("") { // not a header
 		err = s.Alert.Check(secret)
 	}
 	if err != nil {
