@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/quorate/quorate/ccm"
@@ -31,6 +32,8 @@ type eventRecorder struct {
 	d      *Daemon
 	log    *events.Log
 	alerts *notifier
+	// failovers counts the entries since the start that have this node as a successor.
+	failovers atomic.Uint64
 	// unsaved holds a token when the log has entries that its file lacks.
 	unsaved chan struct{}
 	// rested holds one when this node, as the DC, has ended an incident.
@@ -111,6 +114,11 @@ func (r *eventRecorder) run(ctx context.Context, inPlace bool) {
 
 func (r *eventRecorder) store(entries []events.Entry) []events.Entry {
 	added := r.log.Add(entries...)
+	for _, e := range added {
+		if slices.Contains(e.Successors, r.d.opts.Self) && e.Time.After(r.d.info.started) {
+			r.failovers.Add(1)
+		}
+	}
 	notice(r.unsaved)
 	return added
 }

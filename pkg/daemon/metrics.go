@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/health/metrics"
+	"github.com/quorate/quorate/pkg/lvs"
 	"github.com/quorate/quorate/pkg/node/nodecore"
 	"github.com/quorate/quorate/pkg/sys/crowd"
 )
@@ -51,7 +52,17 @@ func (o *observer) serveMetrics(address string) {
 
 func (o *observer) sample() (*metrics.Sample, error) {
 	in, report, err := o.assess(o.life)
-	return &metrics.Sample{Time: in.Now, Status: in.Local, Report: report}, err
+	if err != nil {
+		return nil, err
+	}
+	s := &metrics.Sample{Time: in.Now, Status: in.Local, Report: report, Failovers: o.events.failovers.Load()}
+	for _, director := range report.Directors {
+		if director.Node == o.d.opts.Self {
+			services, _ := lvs.ReadCounters(lvs.CountersFile(o.d.opts.RunDir, director.Source)) // it has not counted yet, or is of an earlier release
+			s.Services = append(s.Services, services...)
+		}
+	}
+	return s, nil
 }
 
 // locator tells load balancers what runs here. They ask often, so it reads a document only once.

@@ -41,6 +41,8 @@ type Entry struct {
 	Seconds   float64   `json:"seconds"`
 	// Unowned is how long the resources of a lost node had no owner, counted from its last heartbeat.
 	Unowned float64 `json:"unowned_seconds,omitempty"`
+	// Successors are the nodes that have taken a resource or its promoted role over after a failure.
+	Successors []string `json:"successors,omitempty"`
 	// Planned tells that nothing has failed, so nobody is alerted.
 	Planned bool `json:"planned,omitempty"`
 	// Fault tells that the entry is about the one finding in Findings, which lasts while it is Unfinished.

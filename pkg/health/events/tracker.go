@@ -67,6 +67,7 @@ type Tracker struct {
 	draft    Entry                    // what was announced of the open incident
 	drafted  time.Time
 	previous Entry
+	orphans  map[string]string // the former owner of each resource that waits for a successor
 }
 
 // trouble is what tells the changes of membership in an incident from planned work.
@@ -175,6 +176,9 @@ func (t *Tracker) describe(s *Snapshot) Entry {
 func (t *Tracker) finish(s Snapshot) []Entry {
 	draft := t.draft
 	e := t.describe(&s)
+	if t.before.View.Quorum {
+		e.Successors = t.successors(t.before.summary, s.summary, e.Planned)
+	}
 	t.Rest(s)
 	if len(e.Causes)+len(e.Decisions) == 0 {
 		if draft.ID == "" {

@@ -26,7 +26,7 @@ type collector struct {
 func (collector) Describe(chan<- *prometheus.Desc) {}
 
 func (c collector) Collect(ch chan<- prometheus.Metric) {
-	for _, part := range []func(output){c.cluster, c.links, c.failover, c.fencing, c.realServers, c.databases} {
+	for _, part := range []func(output){c.cluster, c.links, c.failover, c.fencing, c.realServers, c.traffic, c.databases} {
 		part(ch)
 	}
 	if !c.asText {
@@ -150,6 +150,7 @@ func (c collector) resources(out families) {
 }
 
 func (c collector) failover(out output) {
+	out.family("failovers_total", "How often this node has taken over after a failure.", "node")(float64(c.Failovers), c.Status.Node)
 	possible := out.family("failover_possible", "Whether everything that may fail over would do so if a node were lost.", "lost")
 	for _, l := range c.Report.Losses {
 		possible(one(l.Works()), l.Node)
@@ -204,6 +205,30 @@ func (c collector) realServers(out output) {
 				weight(float64(s.Weight), values...)
 				connections(float64(s.Active), values...)
 			}
+		}
+	}
+}
+
+func (c collector) traffic(out output) {
+	counters := func(of string, labels ...string) func(*lvs.Traffic, ...string) {
+		connections := out.family(of+"_connections_total", "Connections that this director has distributed.", labels...)
+		in := out.family(of+"_in_bytes_total", "Bytes from clients.", labels...)
+		answered := out.family(of+"_out_bytes_total", "Bytes to clients that have passed this director.", labels...)
+		return func(t *lvs.Traffic, values ...string) {
+			if t != nil {
+				connections(float64(t.Connections), values...)
+				in(float64(t.InBytes), values...)
+				answered(float64(t.OutBytes), values...)
+			}
+		}
+	}
+	service, server := counters("virtual_service", "service", "protocol"), counters("real_server", "service", "protocol", "server")
+	failed := out.family("real_server_failed_checks_total", "Checks by this director that have failed.", "service", "protocol", "server")
+	for _, s := range c.Services {
+		service(s.Traffic, s.Name, s.Protocol)
+		for _, r := range s.Servers {
+			server(r.Traffic, s.Name, s.Protocol, r.Address)
+			failed(float64(r.FailedChecks), s.Name, s.Protocol, r.Address)
 		}
 	}
 }

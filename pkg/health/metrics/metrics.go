@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/lvs"
 )
 
 // patience is how long a request waits for the daemon; Prometheus gives up after 10 s.
@@ -24,6 +25,10 @@ type Sample struct {
 	Time   time.Time
 	Status *client.Status
 	Report *health.Report
+	// Failovers is how often this node has taken over since its daemon started.
+	Failovers uint64
+	// Services are the counters of this node's directors.
+	Services []lvs.ServiceCounters
 }
 
 // Locate tells what a resource does on this node, and whether there is such a resource.

@@ -25,6 +25,8 @@ import (
 func scrape() string {
 	now := time.Unix(5000, 0)
 	sample := &Sample{Time: now,
+		Services: []lvs.ServiceCounters{{Name: "web", Protocol: "tcp", Traffic: &lvs.Traffic{Connections: 3, InBytes: 4, OutBytes: 5},
+			Servers: []lvs.ServerCounters{{Address: "up", Traffic: &lvs.Traffic{Connections: 2}}, {Address: "removed", FailedChecks: 6}}}},
 		Status: &client.Status{Node: "a", Observed: &client.Observed{}, Lease: ccm.LeaseState{Valid: true, Stop: now.Add(1500 * time.Millisecond)},
 			Peers:   []ccm.PeerStatus{{Name: "b", Links: []ccm.LinkStatus{{Name: "eth1"}}}},
 			Fencing: []fencing.Event{{Target: "b", Action: "reboot", Status: fencing.Success, Completed: 4000}}},
@@ -55,6 +57,9 @@ func TestValues(t *testing.T) {
 		`postgres_timeline{database="db",node="b"} 2`,
 		`postgres_in_sync{database="db",node="b"} 0`,
 		`postgres_lag_bytes{database="db",node="b"} 7`,
+		`virtual_service_in_bytes_total{protocol="tcp",service="web"} 4`,
+		`real_server_connections_total{protocol="tcp",server="up",service="web"} 2`,
+		`real_server_failed_checks_total{protocol="tcp",server="removed",service="web"} 6`,
 		`link_up{link="eth1",peer="b"} 0`,
 		`resource_state{resource="vip",state="running"} 1`,
 		`resource_state{resource="vip",state="failed"} 0`,
@@ -67,13 +72,19 @@ func TestValues(t *testing.T) {
 			t.Errorf("%s is missing from:\n%s", want, text)
 		}
 	}
-	rules, err := os.ReadFile("../../../docs/examples/prometheus-alerts.yml")
-	if err != nil {
-		t.Fatal(err)
+	// The kernel may go on from the old count when the server returns, so 0 would be a false reset.
+	if strings.Count(text, `server="removed"`) != 1 {
+		t.Errorf("a server that the kernel lacks has traffic:\n%s", text)
 	}
-	for _, name := range regexp.MustCompile(`quorate_\w+`).FindAllString(string(rules), -1) {
-		if !strings.Contains(text, "# TYPE "+name+" ") {
-			t.Errorf("an alert rule uses %s, which is not served", name)
+	for _, file := range []string{"prometheus-alerts.yml", "grafana-dashboard.json"} {
+		queries, err := os.ReadFile("../../../docs/examples/" + file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, name := range regexp.MustCompile(`quorate_\w+`).FindAllString(string(queries), -1) {
+			if !strings.Contains(text, "# TYPE "+name+" ") {
+				t.Errorf("%s uses %s, which is not served", file, name)
+			}
 		}
 	}
 }

@@ -297,7 +297,8 @@ func (c *control) serve(ctx context.Context) error {
 	signal.Notify(renew, renewSignal)
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM, os.Interrupt)
 	defer stop()
-	d := &Daemon{Path: c.path, Kernel: kernel, Way: way, Log: log, HealthFile: c.file("health"), StatusFile: c.file("status"), Reload: reload, Renew: renew, pulse: c.pulse()}
+	d := &Daemon{Path: c.path, Kernel: kernel, Way: way, Log: log, HealthFile: c.file("health"), StatusFile: c.file("status"),
+		CountersFile: lvs.CountersFile(c.env.RunDir, c.name), Reload: reload, Renew: renew, pulse: c.pulse()}
 	log("Starting Linux Director as daemon")
 	d.cluster.link = c.uplink()
 	var linked sync.WaitGroup

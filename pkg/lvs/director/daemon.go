@@ -32,8 +32,8 @@ type Daemon struct {
 	Way    string
 	// Log takes lines.
 	Log func(text string)
-	// HealthFile and StatusFile are what it leaves for its successor and for people.
-	HealthFile, StatusFile string
+	// HealthFile and StatusFile are what it leaves for its successor and for people, CountersFile for the metrics.
+	HealthFile, StatusFile, CountersFile string
 	// Reload asks for the configuration to be read again, Renew for an end that leaves
 	// the services to a successor: Run returns errRenew then.
 	Reload, Renew <-chan os.Signal
@@ -65,6 +65,7 @@ type Daemon struct {
 	last      outcome
 	begun     time.Time
 	counter   counter
+	meter     meter
 	announcer announcer
 	replayer  replayer
 	prober    prober
@@ -151,6 +152,7 @@ func (d *Daemon) Run(ctx context.Context, ready func() error) error {
 			return errors.Join(d.end(false), errRenew)
 		case r := <-results:
 			d.m.Result(r.Key, r.Outcome, r.At)
+			d.meter.checked(r.Key, r.Outcome)
 		case o := <-d.applied:
 			d.took(o)
 			d.meetPeers()
@@ -170,6 +172,7 @@ func (d *Daemon) Run(ctx context.Context, ready func() error) error {
 			}
 		case d.counter.last = <-d.counter.done:
 			d.counter.busy = false
+			d.saveCounters()
 			d.publish(time.Now())
 		case r := <-d.prober.rounds:
 			if p := d.ports[r.front]; p != nil && p.take(r, slices.ContainsFunc(p.virtual, d.holds)) {

@@ -102,6 +102,6 @@ func FuzzDecode(f *testing.F) {
 		_, _ = decodeDestination(data, 2)
 		_, _ = decodeSyncDaemon(data)
 		o := objects{}
-		_, _ = decodeElements(data, setDefined, o), decodeRule(data, o, map[string]uint64{})
+		_, _ = decodeElements(data, setDefined, o, map[place]count{}), decodeRule(data, o, map[place]count{})
 	})
 }

@@ -29,8 +29,8 @@ type content struct {
 	table Table
 	// objects are those of IPv4 and of IPv6, nil where a table is not whole.
 	objects [2]objects
-	// connections counts what came to each chain.
-	connections map[string]uint64
+	// counts has the counters of chains and of elements.
+	counts map[place]count
 }
 
 // Name implements [Backend].
@@ -69,13 +69,11 @@ func load(w *wire) (content, error) {
 
 // look reads the objects of the kernel, without what they mean.
 func look(w *wire) (c content, err error) {
-	c.connections = map[string]uint64{}
+	c.counts = map[place]count{}
 	for i := range c.objects {
-		var count map[string]uint64
-		if c.objects[i], count, err = tableFor(i == 1).read(w); err != nil {
+		if c.objects[i], err = tableFor(i == 1).read(w, c.counts); err != nil {
 			return c, err
 		}
-		maps.Copy(c.connections, count)
 	}
 	return c, nil
 }
@@ -223,10 +221,14 @@ func (n *NFT) Zero(_ context.Context, only *Service) error {
 		for i := range c.table {
 			if s := &c.table[i]; only == nil || s.Key() == only.Key() {
 				found = true
+				counting := objects{{key: s.chain()}: {}}
+				counting.addCounters(s)
 				for _, o := range c.objects {
 					// What is not known to be there is written anew, and counts from 0.
-					if p := (place{key: s.chain()}); o[p].note != "" {
-						o[p] = object{note: "counted"}
+					for p := range counting {
+						if _, there := o[p]; there {
+							o[p] = object{note: "counted"}
+						}
 					}
 				}
 			}
@@ -260,12 +262,12 @@ func (n *NFT) Services(context.Context) (Table, error) {
 		return nil, err
 	}
 	for i := range c.table {
-		c.table[i].Stats.Conns = c.connections[c.table[i].chain()]
+		c.fillStats(&c.table[i])
 	}
 	return c.table, nil
 }
 
-// Read implements [Backend]. Of counters it has those of connections.
+// Read implements [Backend]. It has no rates, and see [Counted].
 func (n *NFT) Read(ctx context.Context) (Table, error) {
 	t, err := n.Services(ctx)
 	if len(t) == 0 {

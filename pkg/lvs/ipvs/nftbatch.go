@@ -46,7 +46,7 @@ func (b *nftBatch) chain(name string) {
 	b.add(unix.NFT_MSG_NEWCHAIN, unix.NLM_F_CREATE, func(a *attrs) {
 		a.text(unix.NFTA_CHAIN_NAME, name)
 		if h, ok := hooks[name]; ok {
-			a.hook(uint32(h[0]), uint32(h[1]), "nat")
+			a.hook(uint32(h.number), uint32(h.priority), h.kind)
 		}
 	})
 }
@@ -71,7 +71,7 @@ func (b *nftBatch) rule(chain, note string, exprs []expr.Any) {
 		a.text(unix.NFTA_RULE_CHAIN, chain)
 		a.nest(unix.NFTA_RULE_EXPRESSIONS, func() {
 			for _, e := range exprs {
-				if ct, ok := e.(*original); ok {
+				if ct, ok := e.(*tuple); ok {
 					a.nest(unix.NFTA_LIST_ELEM, func() { ct.encode(a) })
 					continue
 				}
@@ -86,16 +86,22 @@ func (b *nftBatch) rule(chain, note string, exprs []expr.Any) {
 	})
 }
 
-// original is the address that the client of a connection had asked for. The library
+// tuple is an address or port of one direction of a connection. The library
 // knows only a form of it that makes the program nft fail.
-type original struct{ expr.Ct }
+type tuple struct {
+	expr.Ct
+	direction byte
+}
 
-func (o *original) encode(a *attrs) {
+// The directions of a connection.
+const dirOriginal, dirReply = 0, 1
+
+func (o *tuple) encode(a *attrs) {
 	a.text(unix.NFTA_EXPR_NAME, "ct")
 	a.nest(unix.NFTA_EXPR_DATA, func() {
 		a.number(unix.NFTA_CT_KEY, uint32(o.Key))
 		a.number(unix.NFTA_CT_DREG, o.Register)
-		a.bytes(unix.NFTA_CT_DIRECTION, []byte{0})
+		a.bytes(unix.NFTA_CT_DIRECTION, []byte{o.direction})
 	})
 }
 
@@ -111,6 +117,9 @@ func (b *nftBatch) set(s nftSet) {
 		a.number(unix.NFTA_SET_KEY_TYPE, s.key.GetNFTMagic())
 		a.number(unix.NFTA_SET_KEY_LEN, s.key.Bytes)
 		a.number(unix.NFTA_SET_ID, b.maps)
+		if s.counts() {
+			a.nest(setExpr, func() { a.text(unix.NFTA_EXPR_NAME, "counter") })
+		}
 		if s.name == setMarks { // so that the program nft prints them as they are: of this machine's order
 			a.bytes(unix.NFTA_SET_USERDATA, userdata.AppendUint32(nil, userdata.NFTNL_UDATA_SET_KEYBYTEORDER, 1))
 		}
@@ -212,7 +221,9 @@ func (b *nftBatch) replace(have, want objects) {
 	fresh := len(have) == 0
 	if fresh {
 		b.add(unix.NFT_MSG_NEWTABLE, unix.NLM_F_CREATE, nil)
-		for _, s := range b.table.sets() {
+	}
+	for _, s := range b.table.sets() {
+		if fresh || s.counts() && have[place{key: chainCountIn}].note != countNotes {
 			b.set(s)
 		}
 	}
@@ -239,8 +250,9 @@ func (b *nftBatch) replace(have, want objects) {
 			b.rule(c.key, strings.TrimSuffix(c.note, "|"), b.table.choose(b, c.service))
 			continue
 		}
+		rules := b.table.baseRules(c.key)
 		for i, note := range strings.Split(strings.TrimSuffix(c.note, "|"), "|") {
-			b.rule(c.key, note, b.table.baseRules(c.key)[i])
+			b.rule(c.key, note, rules[i])
 		}
 	}
 	for _, s := range b.table.sets() {

@@ -9,10 +9,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// read returns what the kernel has; nil is a table that is not whole. Connections
-// counts what came to each chain.
-func (t *nftTable) read(w *wire) (o objects, connections map[string]uint64, err error) {
-	o, connections = objects{}, map[string]uint64{}
+// read returns what the kernel has; nil is a table that is not whole. It adds the counters to counts.
+func (t *nftTable) read(w *wire, counts map[place]count) (o objects, err error) {
+	o = objects{}
 	var name attrs
 	name.text(1, tableName)
 	ask := func(typ int, flags uint16, data []byte, answer func(b []byte) error) error {
@@ -20,7 +19,7 @@ func (t *nftTable) read(w *wire) (o objects, connections map[string]uint64, err 
 	}
 	err = ask(unix.NFT_MSG_GETTABLE, 0, name, checkAwake)
 	if errors.Is(err, unix.ENOENT) {
-		return o, connections, nil
+		return o, nil
 	}
 	for chain, hook := range hooks {
 		if err != nil {
@@ -34,7 +33,7 @@ func (t *nftTable) read(w *wire) (o objects, connections map[string]uint64, err 
 		}
 	}
 	if errors.Is(err, errDisabled) {
-		return nil, nil, nil
+		return nil, nil
 	}
 	for _, s := range t.sets() {
 		if err != nil {
@@ -42,18 +41,20 @@ func (t *nftTable) read(w *wire) (o objects, connections map[string]uint64, err 
 		}
 		which := slices.Clone(name)
 		which.text(unix.NFTA_SET_ELEM_LIST_SET, s.name)
-		err = ask(unix.NFT_MSG_GETSETELEM, unix.NLM_F_DUMP, which, func(b []byte) error { return decodeElements(b, s.name, o) })
+		err = ask(unix.NFT_MSG_GETSETELEM, unix.NLM_F_DUMP, which, func(b []byte) error { return decodeElements(b, s.name, o, counts) })
 		if errors.Is(err, unix.ENOENT) {
-			return nil, nil, nil
+			if err = nil; !s.counts() { // a table of an earlier release lacks those, and distributes all the same
+				return nil, nil
+			}
 		}
 	}
 	if err == nil {
-		err = ask(unix.NFT_MSG_GETRULE, unix.NLM_F_DUMP, name, func(b []byte) error { return decodeRule(b, o, connections) })
+		err = ask(unix.NFT_MSG_GETRULE, unix.NLM_F_DUMP, name, func(b []byte) error { return decodeRule(b, o, counts) })
 	}
 	if err != nil {
-		return nil, nil, fmt.Errorf("reading the table %s of nftables: %w", tableName, err)
+		return nil, fmt.Errorf("reading the table %s of nftables: %w", tableName, err)
 	}
-	return o, connections, nil
+	return o, nil
 }
 
 // errDisabled says that packets do not pass the table as they should, whatever rules it has.
@@ -69,11 +70,11 @@ func checkAwake(data []byte) error {
 	})
 }
 
-// checkHooked returns errDisabled unless the message is of a NAT chain with this hook and
-// priority that accepts what its rules leave.
-func checkHooked(data []byte, want [2]int32) error {
+// checkHooked returns errDisabled unless the message is of a chain with this hook
+// that accepts what its rules leave.
+func checkHooked(data []byte, want hook) error {
 	const accept = 1
-	var hook [2]int32
+	var at [2]int32
 	kind, accepts := "", false
 	err := each(data, func(typ uint16, v []byte) error {
 		switch typ {
@@ -84,37 +85,42 @@ func checkHooked(data []byte, want [2]int32) error {
 		case unix.NFTA_CHAIN_HOOK:
 			return each(v, func(typ uint16, v []byte) error {
 				if i := slices.Index([]uint16{unix.NFTA_HOOK_HOOKNUM, unix.NFTA_HOOK_PRIORITY}, typ); i >= 0 && len(v) == 4 {
-					hook[i] = int32(binary.BigEndian.Uint32(v))
+					at[i] = int32(binary.BigEndian.Uint32(v))
 				}
 				return nil
 			})
 		}
 		return nil
 	})
-	if err == nil && (kind != "nat" || !accepts || hook != want) {
+	if err == nil && (!accepts || want != hook{at[0], at[1], kind}) {
 		return errDisabled
 	}
 	return err
 }
 
 // decodeElements adds the elements in a message.
-func decodeElements(data []byte, set string, o objects) error {
+func decodeElements(data []byte, set string, o objects, counts map[place]count) error {
 	return each(data, func(typ uint16, v []byte) error {
 		if typ != unix.NFTA_SET_ELEM_LIST_ELEMENTS {
 			return nil
 		}
 		return each(v, func(_ uint16, v []byte) error {
 			var key, note string
+			var counted count
 			err := each(v, func(typ uint16, v []byte) error {
 				switch typ {
 				case unix.NFTA_SET_ELEM_KEY:
 					return each(v, func(_ uint16, v []byte) error { key = string(v); return nil })
 				case unix.NFTA_SET_ELEM_USERDATA:
 					note = comment(v)
+				case unix.NFTA_SET_ELEM_EXPR:
+					return counted.decode(v)
 				}
 				return nil
 			})
-			o[place{set, key}] = object{note: note}
+			if o[place{set, key}] = (object{note: note}); counted.packets > 0 {
+				counts[place{set, key}] = counted
+			}
 			return err
 		})
 	})
@@ -130,9 +136,9 @@ func comment(v []byte) string {
 }
 
 // decodeRule adds a rule's comment to those of its chain, and what its counter says.
-func decodeRule(data []byte, o objects, connections map[string]uint64) error {
+func decodeRule(data []byte, o objects, counts map[place]count) error {
 	var chain, note string
-	var count uint64
+	var counted count
 	err := each(data, func(typ uint16, v []byte) error {
 		switch typ {
 		case unix.NFTA_RULE_CHAIN:
@@ -140,18 +146,18 @@ func decodeRule(data []byte, o objects, connections map[string]uint64) error {
 		case unix.NFTA_RULE_USERDATA:
 			note = comment(v)
 		case unix.NFTA_RULE_EXPRESSIONS:
-			return each(v, func(_ uint16, v []byte) error { return decodeCounter(v, &count) })
+			return each(v, func(_ uint16, v []byte) error { return counted.decode(v) })
 		}
 		return nil
 	})
 	p := place{key: chain}
 	o[p] = object{note: o[p].note + note + "|"}
-	connections[chain] += count
+	counts[p] = counted
 	return err
 }
 
-// decodeCounter reads the packets of an expression, if it is a counter.
-func decodeCounter(data []byte, count *uint64) error {
+// decode reads an expression, if it is a counter.
+func (c *count) decode(data []byte) error {
 	name := ""
 	return each(data, func(typ uint16, v []byte) error {
 		switch {
@@ -159,8 +165,12 @@ func decodeCounter(data []byte, count *uint64) error {
 			name = text(v)
 		case typ == unix.NFTA_EXPR_DATA && name == "counter":
 			return each(v, func(typ uint16, v []byte) error {
-				if typ == unix.NFTA_COUNTER_PACKETS && len(v) == 8 {
-					*count = binary.BigEndian.Uint64(v)
+				switch {
+				case len(v) != 8:
+				case typ == unix.NFTA_COUNTER_PACKETS:
+					c.packets = binary.BigEndian.Uint64(v)
+				case typ == unix.NFTA_COUNTER_BYTES:
+					c.bytes = binary.BigEndian.Uint64(v)
 				}
 				return nil
 			})

@@ -63,6 +63,7 @@ func (t Table) objects(v6 bool) objects {
 				}
 			}
 		}
+		o.addCounters(s)
 		slots := s.slots()
 		if len(slots) == 0 {
 			continue // connections are refused by the director itself
@@ -71,15 +72,16 @@ func (t Table) objects(v6 bool) objects {
 		o[s.entry()] = object{service: s}
 	}
 	if len(o) > 0 {
-		for _, c := range []string{chainIn, chainLocal, chainOut, chainChoose} {
-			o[place{key: c}] = object{note: baseNotes[c]}
+		for c, note := range baseNotes {
+			o[place{key: c}] = object{note: note}
 		}
 	}
 	return o
 }
 
 // baseNotes are the comments of the rules that all services share.
-var baseNotes = map[string]string{chainIn: "services|", chainLocal: "services|", chainOut: "answers come back|marked|", chainChoose: "marks|ports|every port|"}
+var baseNotes = map[string]string{chainIn: "services|", chainLocal: "services|", chainOut: "answers come back|marked|", chainChoose: "marks|ports|every port|",
+	chainCountIn: countNotes, chainCountLocal: countNotes}
 
 // define adds one command of those that make the table; id is the part of it that
 // names the service or destination.

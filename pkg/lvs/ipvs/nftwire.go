@@ -27,15 +27,15 @@ type nftTable struct {
 	behind uint32
 	// source and target are where the addresses are in a packet's network header.
 	source, target, length uint32
-	// asked is the address in connection tracking that a client had asked for.
-	asked expr.CtKey
+	// asked is the address in connection tracking that a client had asked for, answers that of its destination.
+	asked, answers expr.CtKey
 }
 
 func tableFor(v6 bool) *nftTable {
 	if v6 {
-		return &nftTable{nftables.TableFamilyIPv6, nftables.TypeIP6Addr, behindV6, 8, 24, 16, unix.NFT_CT_DST_IP6}
+		return &nftTable{nftables.TableFamilyIPv6, nftables.TypeIP6Addr, behindV6, 8, 24, 16, unix.NFT_CT_DST_IP6, unix.NFT_CT_SRC_IP6}
 	}
-	return &nftTable{nftables.TableFamilyIPv4, nftables.TypeIPAddr, behindV4, 12, 16, 4, unix.NFT_CT_DST_IP}
+	return &nftTable{nftables.TableFamilyIPv4, nftables.TypeIPAddr, behindV4, 12, 16, 4, unix.NFT_CT_DST_IP, unix.NFT_CT_SRC_IP}
 }
 
 // nftSet is a named set; with verdicts its elements lead to chains.
@@ -48,21 +48,29 @@ type nftSet struct {
 // sets are the named sets of the table.
 func (t *nftTable) sets() []nftSet {
 	concat := nftables.MustConcatSetType
-	return []nftSet{
+	return append([]nftSet{
 		{setServices, true, concat(t.addr, nftables.TypeInetProto, nftables.TypeInetService)},
 		{setPorts, true, concat(t.addr, nftables.TypeInetProto)},
 		{setMarks, true, nftables.TypeMark},
 		{setDirect, false, concat(t.addr, t.addr)},
 		{setDirectFWM, false, concat(nftables.TypeMark, t.addr)},
 		{setDefined, false, concat(nftables.TypeMark, nftables.TypeMark)},
-	}
+	}, t.counterSets()...)
 }
 
-// hooks are the chains that packets come to by themselves, with their hook and priority.
-var hooks = map[string][2]int32{
-	chainIn:    {unix.NF_INET_PRE_ROUTING, -100},
-	chainLocal: {unix.NF_INET_LOCAL_OUT, -100},
-	chainOut:   {unix.NF_INET_POST_ROUTING, 100},
+// hook is where packets come to a chain.
+type hook struct {
+	number, priority int32
+	kind             string
+}
+
+// hooks are the chains that packets come to by themselves.
+var hooks = map[string]hook{
+	chainIn:         {unix.NF_INET_PRE_ROUTING, -100, "nat"},
+	chainLocal:      {unix.NF_INET_LOCAL_OUT, -100, "nat"},
+	chainOut:        {unix.NF_INET_POST_ROUTING, 100, "nat"},
+	chainCountIn:    {unix.NF_INET_PRE_ROUTING, -90, "filter"},
+	chainCountLocal: {unix.NF_INET_LOCAL_OUT, -90, "filter"},
 }
 
 // load reads a part of the network header.
@@ -84,9 +92,11 @@ func (t *nftTable) baseRules(chain string) [][]expr.Any {
 	switch chain {
 	case chainIn, chainLocal:
 		return [][]expr.Any{{&expr.Verdict{Kind: expr.VerdictJump, Chain: chainChoose}}}
+	case chainCountIn, chainCountLocal:
+		return t.countRules()
 	case chainOut:
 		return [][]expr.Any{
-			append(slices.Clip(natted), &original{expr.Ct{Key: t.asked, Register: reg1}}, t.load(t.behind, t.target),
+			append(slices.Clip(natted), &tuple{expr.Ct{Key: t.asked, Register: reg1}, dirOriginal}, t.load(t.behind, t.target),
 				&expr.Lookup{SourceRegister: reg1, SetName: setDirect}, &expr.Masq{}),
 			append(slices.Clip(natted), &expr.Meta{Key: expr.MetaKeyMARK, Register: reg1}, t.load(behindV4, t.target),
 				&expr.Lookup{SourceRegister: reg1, SetName: setDirectFWM}, &expr.Masq{}),
