@@ -13,7 +13,8 @@ func (a *assessment) leaders() {
 	for _, f := range plan.Follows(a.Root) {
 		var passing []string
 		for _, n := range a.res.Nodes() {
-			if n.Online() && !n.Standby() && n.Attrs()[f.Check] == "ok" {
+			silent := a.Local != nil && (peerOf(a.Local, n.Name()).Late || peerOf(a.Local, n.Name()).Status == "dead") // its last result is outdated
+			if n.Online() && !n.Standby() && !silent && n.Attrs()[f.Check] == "ok" {
 				passing = append(passing, n.Name())
 			}
 		}

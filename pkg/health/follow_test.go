@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health/loss"
 )
@@ -46,6 +47,10 @@ func TestFollowing(t *testing.T) {
 		goes := r.Resources[len(r.Resources)-1].Failover.Summary()
 		if r.State != c.state || c.has != nil && !found(c.has) || found(finding.Unfit) || !strings.HasPrefix(goes, c.goes) {
 			t.Errorf("%s: %s, app would go to %q: %+v", name, r.State, goes, r.Findings)
+		}
+		in.Local.Peers = []ccm.PeerStatus{{Name: "b", Status: "active", Late: true}}
+		if r, err = Assess(in); err != nil || found(finding.SeveralLeaders) {
+			t.Errorf("%s: the last result of a silent node counts: %v", name, err)
 		}
 	}
 }
