@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/auth/mask"
+	"github.com/quorate/quorate/pkg/config/plan"
 	"github.com/quorate/quorate/pkg/health/loss"
 	"github.com/quorate/quorate/pkg/lvs"
 )
@@ -61,7 +62,7 @@ func (a *assessment) helpers(all [][]pengine.Resource) {
 // check describes a Track resource. It returns nil for the timer of a failback, which tests nothing.
 func (a *assessment) check(x pengine.Resource, params map[string]string) *Check {
 	name := params["name"]
-	c := &Check{ID: x.XMLID(), Text: mask.Masker{}.Text(cmp.Or(x.Meta()["check.text"], name)), Follow: x.Meta()["check.follow"] != "", Errors: map[string]string{}}
+	c := &Check{ID: x.XMLID(), Text: mask.Masker{}.Text(cmp.Or(x.Meta()[plan.CheckMeta], name)), Follow: x.Meta()[plan.FollowMeta] != "", Errors: map[string]string{}}
 	switch kind := params["check"]; kind {
 	case "steady":
 		return nil
