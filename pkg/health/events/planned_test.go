@@ -87,6 +87,17 @@ func TestOnlyARestartInPlaceFormsQuorumAsPlanned(t *testing.T) {
 	}
 }
 
+// In a rolling reboot the DC may leave before it has described the return of its successor.
+func TestSuccessorThatHasJustJoined(t *testing.T) {
+	tracker, alone, last := &Tracker{Self: "b", Deadtime: 10 * time.Second}, cluster(t, 1, "", "b"), cluster(t, 3, "b", "b")
+	alone.View.Quorum, last.Peers = false, []ccm.PeerStatus{{Name: "a", Status: "dead", Links: []ccm.LinkStatus{{}}}}
+	tracker.Observe(alone)
+	tracker.Observe(cluster(t, 2, "a", "a", "b"))
+	if got := incident(tracker, last); len(got) != 1 || !got[0].Planned {
+		t.Errorf("%#v", got)
+	}
+}
+
 func TestFaults(t *testing.T) {
 	log, _ := Open(t.TempDir())
 	down := func(server string) finding.Finding { return finding.RealServerDown.New("web", server, "a", "refused") }

@@ -210,7 +210,7 @@ func (t *Tracker) membership(s Snapshot) {
 			names = append(names, m.Name)
 		}
 		note("quorum formed by " + strings.Join(names, ", "))
-		t.trouble.unplanned = !t.InPlace
+		t.trouble.unplanned = !t.InPlace && s.View.DC == t.Self // under another DC it has only joined
 		return
 	}
 	for _, m := range old.Members {
