@@ -9,7 +9,7 @@ import (
 
 // The node attributes that have a meaning in every configuration.
 var (
-	reservedAttributes = []string{"standby", "maintenance", "shutdown", "terminate", "probe_complete", "resource-discovery-enabled", "site-name", NoCarrierAttribute, NotReadyAttribute}
+	reservedAttributes = []string{"standby", "maintenance", "shutdown", "terminate", "probe_complete", "resource-discovery-enabled", "site-name", NoCarrierAttribute, NoPathAttribute, NotReadyAttribute}
 	reservedPrefixes   = []string{"#", "fail-count-", "last-failure-", "master-", BackoffPrefix, unfitPrefix}
 )
 

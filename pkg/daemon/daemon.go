@@ -61,6 +61,7 @@ type Daemon struct {
 	api        *apiserver.Server
 	observer   *observer
 	readiness  *readinessChecker
+	paths      pathWatch
 	onChange   *onChange
 	secrets    *secretState
 	v1         *v1Mode // nil with "crm yes"

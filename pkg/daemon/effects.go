@@ -290,6 +290,7 @@ func (d *Daemon) result(r *lrmcore.Result) {
 	if !r.Refused && r.Op.Name != lrmcore.Incoming {
 		d.alertResult(r)
 		d.wellAgain(r)
+		d.paths.result(r.Op)
 	}
 	for _, id := range r.AlsoStopped {
 		if d.view.Quorum { // until its next monitor, the users of a file system would write to the node's own disk

@@ -79,6 +79,7 @@ func (d *Daemon) startObserver(ctx context.Context, inPlace bool) (context.Conte
 	go o.files.run(life, d)
 	go o.state.run(life, d.opts.StateDir)
 	go d.readiness.run(life, d)
+	go d.paths.run(life, d, func() { notice(o.alerts.rejudge) })
 	if address := d.info.conf.Metrics; address != "" {
 		go o.serveMetrics(address)
 	}

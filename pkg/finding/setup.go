@@ -30,9 +30,6 @@ type Setup struct {
 	Blocked map[uint16]string `json:"blocked,omitempty"`
 	// Restricted are those that it drops except for the interfaces or clients from which it accepts everything.
 	Restricted []uint16 `json:"restricted,omitempty"`
-	// Admitted are the service's TCP ports that the firewall lets in, and Shut those of Blocked on which an active service listens.
-	Admitted []uint16 `json:"admitted,omitempty"`
-	Shut     []uint16 `json:"shut,omitempty"`
 	// Running: it is a proxy that runs on standbys too, and Listening are its ports at the floating address.
 	Running   bool     `json:"running,omitempty"`
 	Listening []uint16 `json:"listening,omitempty"`
@@ -43,8 +40,6 @@ type Setup struct {
 	// Binds are the TCP ports at which its configuration makes it listen on a floating address that it is tied to. BindsKnown: they have been read.
 	Binds      []uint16 `json:"binds,omitempty"`
 	BindsKnown bool     `json:"binds_known,omitempty"`
-	// Unreachable: all its ports are shut, and its floating address serves nothing else.
-	Unreachable bool `json:"unreachable,omitempty"`
 }
 
 // CompareAttribute is the meta attribute that, if false, exempts a resource from the comparison of nodes.

@@ -16,8 +16,6 @@ var (
 	ForeignSubnet = Problem.variant(Kind{section: services, cause: "foreign-subnet", traits: public, level: Warning, meaning: "an IPv4 address is outside its node's networks, and no router or neighbor is known in its own",
 		args: "resource node address interface network subnet", object: "resource", remedy: "correct ip or nic" + IfIntended("$resource"),
 		text: "the address $address of $resource is outside the network of $interface ($network), and $node knows no router or neighbor in $subnet"})
-	PortShut = Problem.variant(Kind{section: services, cause: PortBlocked, level: Degraded, mild: Warning, meaning: "the active node drops all ports of the only service at an address; a warning for one that a standby lets in",
-		args: "resource node port why rule", subject: "node", object: "resource", text: "$resource runs on $node, whose firewall drops its TCP port $port, $why: $rule", remedy: "allow TCP port $port on $node" + IfIntended("$resource")})
 )
 
 const notStarted = ", where the cluster has not started it"

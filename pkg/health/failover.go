@@ -123,6 +123,7 @@ func (a *assessment) failover() {
 		return
 	}
 	obstacles := a.obstacles()
+	a.pathObstacles(obstacles)
 	a.setups(obstacles)
 	a.networks(obstacles)
 	a.Obstacles = obstacles

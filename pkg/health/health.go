@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/config/hacf"
 	"github.com/quorate/quorate/pkg/finding"
+	"github.com/quorate/quorate/pkg/health/clientpath"
 	"github.com/quorate/quorate/pkg/health/loss"
 	"github.com/quorate/quorate/pkg/lvs"
 	"github.com/quorate/quorate/pkg/postgres/overview"
@@ -157,6 +158,8 @@ type assessment struct {
 	histories map[[2]string]bool
 	// probes has the primitives that are yet to be probed somewhere.
 	probes map[string]bool
+	// pathReports are those of the online nodes.
+	pathReports clientpath.Reports
 }
 
 // Assess judges a cluster. It is a pure function.
@@ -186,10 +189,12 @@ func Assess(in Input) (*Report, error) {
 	a.readDatabases()
 	a.resources()
 	a.databases()
+	a.paths()
 	a.blockedStops()
 	a.silentMembers()
 	a.failover()
 	a.leaders()
+	a.unverifiedPaths()
 	a.leftoverBans()
 	a.recovery()
 	a.oldPrograms()

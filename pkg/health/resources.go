@@ -76,6 +76,8 @@ type Resource struct {
 	// Checks decide where it may run. Serves are, for the clone of a check or of the director, the resources that it exists for.
 	Checks []Check  `json:"checks,omitempty"`
 	Serves []string `json:"serves,omitempty"`
+	// Path is nil unless it is a floating address that runs on one node.
+	Path *Path `json:"path,omitempty"`
 	// Failover is nil if it is not active, or if the loss of its node was not worked out.
 	Failover *Failover `json:"failover,omitempty"`
 }

@@ -9,6 +9,12 @@ import (
 	"github.com/quorate/quorate/pkg/finding"
 )
 
+// nodeSetup is a setup with the node that has reported it.
+type nodeSetup struct {
+	node string
+	finding.Setup
+}
+
 // setups warns of standbys that are set up otherwise than the node that runs a resource.
 // A node with an obstacle is left out, because that is the better explanation. A path that
 // the service may use on the active node and not on a standby is added to the obstacles.
@@ -34,7 +40,6 @@ func (a *assessment) setups(obstacles map[string][]finding.Obstacle) {
 		if !compares(a.res.Find(r.ID)) {
 			continue
 		}
-		a.shutPorts(list[i], list)
 		for _, s := range list {
 			if s.node == list[i].node || Banned(a.res.Find(r.ID), s.node) || slices.ContainsFunc(obstacles[s.node], func(o finding.Obstacle) bool { return o.Resource == r.ID }) {
 				continue

@@ -80,3 +80,27 @@ func TestDifferencesShowWithoutQuotes(t *testing.T) {
 		t.Errorf("an unprivileged account sees %+v", all)
 	}
 }
+
+func TestBackendsAreCompared(t *testing.T) {
+	silent := finding.Setup{Unusable: map[string]finding.Obstacle{"app": {Cause: finding.BackendMissing, Text: "nothing listens"}}}
+	for name, c := range map[string]struct {
+		active, standby finding.Setup
+		says            string
+	}{
+		"backend on the owner":   {finding.Setup{Usable: []string{"app"}}, silent, "b is not set up for r as a is: nothing listens"},
+		"backend on neither one": {finding.Setup{}, silent, ""},
+	} {
+		in := scene{resources: primitive("r"), constraints: location("l", "r", "a", "100")}.input(t)
+		c.active.Resource, c.active.Active, c.standby.Resource = "r", true, "r"
+		in.Local.Observed.Readiness.Setups, in.Members[0].Observed.Readiness.Setups = []finding.Setup{c.active}, []finding.Setup{c.standby}
+		got := ""
+		for _, f := range assess(t, in).Findings {
+			if f.Cause == finding.BackendMissing {
+				got += f.Text
+			}
+		}
+		if !strings.Contains(got, c.says) || c.says == "" && got != "" {
+			t.Errorf("%s: got %q, want %q", name, got, c.says)
+		}
+	}
+}

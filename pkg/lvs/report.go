@@ -1,16 +1,12 @@
 package lvs
 
 import (
-	"bytes"
 	"cmp"
-	"compress/gzip"
-	"encoding/base64"
-	"encoding/json"
-	"io"
 	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/sys/packed"
 )
 
 // This file is the health of real servers as cluster state. Each director
@@ -83,6 +79,8 @@ type ServerReport struct {
 	State   ServerState `json:"state"`
 	// Drained is set while an administrator keeps new connections away from it.
 	Drained bool `json:"drained,omitempty"`
+	// Stalled is set by the holder of the address while the server is in service and completes no connection.
+	Stalled bool `json:"stalled,omitempty"`
 	// Reason is the error of the last check.
 	Reason string `json:"reason,omitempty"`
 	// Since is when State last changed, in Unix seconds.
@@ -107,36 +105,10 @@ func (s ServiceReport) Pending() bool {
 	return slices.ContainsFunc(s.Servers, func(r ServerReport) bool { return r.State == Unknown })
 }
 
-const (
-	// compressAbove is the size above which a report is stored compressed.
-	compressAbove = 2 << 10
-	compressed    = "gzip:"
-	maxReport     = 32 << 20
-)
-
 // Encode returns the value of the attribute.
 func (r Report) Encode() string {
 	r.Node, r.Source = "", ""
-	text, _ := json.Marshal(r) // strings and numbers only
-	if len(text) <= compressAbove {
-		return string(text)
-	}
-	var b bytes.Buffer
-	w := gzip.NewWriter(&b)
-	_, _ = w.Write(text)
-	_ = w.Close()
-	return compressed + base64.StdEncoding.EncodeToString(b.Bytes())
-}
-
-func decode(value string) (r Report, err error) {
-	var in io.Reader = strings.NewReader(value)
-	if rest, ok := strings.CutPrefix(value, compressed); ok {
-		if in, err = gzip.NewReader(base64.NewDecoder(base64.StdEncoding, strings.NewReader(rest))); err != nil {
-			return r, err
-		}
-	}
-	err = json.NewDecoder(io.LimitReader(in, maxReport)).Decode(&r)
-	return r, err
+	return packed.Encode(r)
 }
 
 // attributes returns the transient attributes of the nodes that are online, by node.
@@ -172,7 +144,7 @@ func ReadReports(root *cib.Element) []Report {
 }
 
 func reportOf(node, source, value string) Report {
-	r, err := decode(value)
+	r, err := packed.Decode[Report](value)
 	if err != nil {
 		r = Report{Problems: []string{"its report cannot be read: " + err.Error()}}
 	}

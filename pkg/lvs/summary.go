@@ -72,6 +72,11 @@ func serviceFindings(views []View) (out finding.List) {
 		}
 	}
 	for _, v := range views {
+		for _, r := range v.Servers {
+			if r.Stalled {
+				out.Add(finding.RealServerStalls, name, r.Address)
+			}
+		}
 		switch {
 		case v.Yields != "":
 			out = append(out, finding.DirectorUnfit.New(name, v.Node, v.Yields))

@@ -151,7 +151,7 @@ func allLike(root *cib.Element, model pengine.Node) *cib.Element {
 
 // passing reports whether a node attribute is a passing state that the scheduler itself acts on.
 func passing(name string) bool {
-	return slices.Contains([]string{"standby", "maintenance", "shutdown", "terminate", pengine.NoCarrierAttribute}, name) ||
+	return slices.Contains([]string{"standby", "maintenance", "shutdown", "terminate", pengine.NoCarrierAttribute, pengine.NoPathAttribute}, name) ||
 		slices.ContainsFunc([]string{scorePrefix, "fail-count-", "last-failure-", pengine.BackoffPrefix, pengine.CrashesPrefix, pengine.NotReplicatingPrefix}, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 }
 

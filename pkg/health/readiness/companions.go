@@ -29,10 +29,3 @@ func (r *resource) mayListen() bool {
 	_, known := services[strings.TrimSuffix(r.op.Type, ".service")]
 	return known || r.opaque()
 }
-
-// aloneAtAddress reports whether the service has a floating IPv4 address here that serves nothing else of the cluster.
-func (c *check) aloneAtAddress() bool {
-	others := c.companions()
-	return !slices.ContainsFunc(others, func(o *resource) bool { return o.mayListen() || o.address.Is6() }) &&
-		slices.ContainsFunc(others, func(o *resource) bool { return o.address.Is4() && o.provides })
-}

@@ -214,7 +214,6 @@ func (r *round) deepen(ctx context.Context, due []*check, memory Memory) {
 		})
 	}
 	wg.Wait()
-	r.unanswered(ctx, due, results)
 	taken := r.contested(ctx, due)
 	for i, c := range due {
 		results[i].At, results[i].Found = time.Now().UnixMilli(), append(results[i].Found, taken[c.id]...)

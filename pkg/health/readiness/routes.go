@@ -7,6 +7,8 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/agents"
+	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/finding"
 )
 
@@ -37,6 +39,21 @@ func (c *check) cutOff(primary string) bool {
 		c.fault(finding.NotReplicating, routeRemedy, "it does not replicate: %s keeps it from the primary %s", kind, primary)
 	}
 	return kind != ""
+}
+
+// otherHolder returns the other node on which an address is well, if it has the same parameters there.
+func (r *resource) otherHolder(x pengine.Resource) string {
+	nodes := x.Running()
+	if !r.alone || r.here || len(nodes) != 1 || x.Failed() || x.Pending().OK() {
+		return ""
+	}
+	n := nodes[0]
+	params := x.Params(n)
+	ip, _ := agents.AddressOf(x.Class(), x.Provider(), x.Type(), params)
+	if !n.Online() || n.Unclean() || n.Maintenance() || ip != r.address || agents.InterfaceOf(params) != agents.InterfaceOf(r.op.Params) {
+		return ""
+	}
+	return n.Name()
 }
 
 // checkRoute warns of a route that keeps this node from an address of another in a network that both are in.

@@ -170,12 +170,8 @@ func (c *check) describePorts(ctx context.Context, family string) {
 		listening = listeners()
 	}
 	c.Setup.Blocked = map[uint16]string{}
-	served := 0
 	for _, port := range ports[:min(len(ports), 16)] {
 		listens := slices.ContainsFunc(listening, func(l listener) bool { return l.at.Port() == port && !l.at.Addr().IsLoopback() })
-		if listens {
-			served++
-		}
 		v, rule := c.firewall.Judge(port, floating)
 		if v == firewall.Unsure {
 			if v, _ = c.firewall.JudgeUntrusted(port, floating); v == firewall.Drops {
@@ -188,17 +184,13 @@ func (c *check) describePorts(ctx context.Context, family string) {
 				c.unknown(finding.NotCheckable, "its firewall may or may not admit the clients to TCP port %d", port)
 			}
 		case firewall.Drops:
-			if c.Setup.Blocked[port] = c.say("%.160s", rule); listens {
-				c.Setup.Shut = append(c.Setup.Shut, port)
-			}
+			c.Setup.Blocked[port] = c.say("%.160s", rule)
 		case firewall.Accepts:
-			if c.Setup.Admitted = append(c.Setup.Admitted, port); listens {
+			if listens {
 				c.Setup.Open = append(c.Setup.Open, port)
 			}
 		}
 	}
-	// A name server may be meant to answer over UDP only.
-	c.Setup.Unreachable = served > 0 && len(c.Setup.Shut) == served && len(ports) <= 16 && !slices.Contains(ports, 53) && c.aloneAtAddress()
 }
 
 var versionNumber = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?:Ver |v=|\(PostgreSQL\) )(\d+)\.(\d+)`) })

@@ -3,7 +3,6 @@ package readiness
 import (
 	"fmt"
 	"net"
-	"net/netip"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -98,17 +97,6 @@ func TestBackendListens(t *testing.T) {
 		if c.describeBackends(c.readTree(dir+"/conf"), "nginx"); len(c.Setup.Usable) != 2 || len(c.Setup.Unusable) != x.missing {
 			t.Errorf("%v: got %v", x, c.Setup)
 		}
-	}
-}
-
-func TestAloneAtAddress(t *testing.T) {
-	address, app := &resource{address: netip.MustParseAddr("10.0.0.9"), provides: true}, &resource{op: lrmcore.Op{Type: "app"}}
-	c := checkOn("10.0.0.1", "mysql", nil, address, app)
-	before := c.aloneAtAddress()
-	address.with = []*resource{c.resource}
-	alone := c.aloneAtAddress()
-	if app.with = []*resource{address}; before || !alone || c.aloneAtAddress() {
-		t.Errorf("without an address %v, with one %v, beside an application %v", before, alone, c.aloneAtAddress())
 	}
 }
 

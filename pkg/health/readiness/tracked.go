@@ -83,7 +83,6 @@ func (c *check) checkTracked(ctx context.Context) {
 		return
 	}
 	c.describePorts(ctx, "")
-	c.Setup.Unreachable = false // the address may be meant for something else
 	if c.Setup.Running = s != nil; c.Setup.Running {
 		for _, at := range c.ports {
 			c.Setup.Listening = append(c.Setup.Listening, at.Port())

@@ -208,6 +208,7 @@ func (d *Daemon) publish(now time.Time) {
 	}
 	for i, s := range d.m.services {
 		r.Services[i].Fault, r.Services[i].Holder = o.host.faults[s.key], d.holds(s.Service.Addr.Addr())
+		d.counter.last.stalls.mark(&r.Services[i])
 	}
 	unfit := d.judge(&r, now)
 	d.announce(&r, now)

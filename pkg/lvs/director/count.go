@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/pkg/lvs"
 	"github.com/quorate/quorate/pkg/lvs/ipvs"
 	"github.com/quorate/quorate/pkg/lvs/ldirectord"
 )
@@ -19,10 +20,11 @@ type counter struct {
 
 // count is the kernel's table with its connections, read while cfg was in force.
 type count struct {
-	table ipvs.Table
-	cfg   *ldirectord.Config
-	at    time.Time
-	took  time.Duration
+	table  ipvs.Table
+	stalls stalls
+	cfg    *ldirectord.Config
+	at     time.Time
+	took   time.Duration
 }
 
 func (m *Machine) draining() bool {
@@ -40,15 +42,22 @@ func (d *Daemon) countIfDue(ctx context.Context, now time.Time) {
 	c, pause := &d.counter, countEvery
 	if d.m.draining() || d.cluster.sent.Request != "" {
 		pause = lookEvery / 2
+	} else if len(c.last.stalls.hung) > 0 {
+		pause = hangsAfter
 	}
 	if c.busy || d.cluster.state.root == nil || now.Sub(c.last.at) < max(pause, share*c.last.took) && !d.awaitsCount() {
 		return
 	}
 	c.busy = true
-	cfg := d.last.cfg
+	cfg, before := d.last.cfg, c.last.stalls
+	holds := slices.ContainsFunc(d.cluster.sent.Services, func(s lvs.ServiceReport) bool { return s.Holder })
 	go func() {
 		table, _ := d.Kernel.Read(ctx) // without it the counts are 0
-		c.done <- count{table, cfg, time.Now(), time.Since(now)}
+		var list []ipvs.Connection
+		if holds && worthListing(table) {
+			list, _ = d.Kernel.Connections(ctx) // without them no server is blamed
+		}
+		c.done <- count{table, before.next(list), cfg, time.Now(), time.Since(now)}
 	}()
 }
 

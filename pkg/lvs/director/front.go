@@ -3,7 +3,6 @@ package director
 import (
 	"context"
 	"maps"
-	"net"
 	"net/netip"
 	"slices"
 	"sync/atomic"
@@ -12,6 +11,7 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
+	"github.com/quorate/quorate/pkg/daemon/pathprobe"
 	"github.com/quorate/quorate/pkg/lvs/ldirectord"
 )
 
@@ -57,7 +57,7 @@ func surveyFronts(cfg *ldirectord.Config, floating map[netip.Addr]string, routes
 		}
 		l := link.Attrs()
 		if f := (front{l.Name, l.Index, string(l.HardwareAddr), ownAddress(link, virtual[0], floating)}); f.own.IsValid() {
-			out[f] = frontage{virtual, routerOn(f)}
+			out[f] = frontage{virtual, pathprobe.Router(f.index, f.own.Addr())}
 		}
 	}
 	return out
@@ -77,19 +77,6 @@ func ownAddress(link netlink.Link, virtual netip.Addr, floating map[netip.Addr]s
 		}
 	}
 	return own
-}
-
-// routerOn looks up how a distant address is reached through the interface. Listing the
-// routes would be too much work on a host that has those of the whole Internet.
-func routerOn(f front) (router netip.Addr) {
-	distant, how := net.ParseIP("2000::"), &netlink.RouteGetOptions{OifIndex: f.index}
-	if f.own.Addr().Is4() {
-		distant, how.SrcAddr = net.IPv4(1, 0, 0, 0), f.own.Addr().AsSlice()
-	}
-	if routes, err := netlink.RouteGetWithOptions(distant, how); err == nil && len(routes) > 0 && routes[0].LinkIndex == f.index {
-		router, _ = netip.AddrFromSlice(routes[0].Gw)
-	}
-	return router.Unmap()
 }
 
 // roundTime is how long neighbours have to answer, and the time between two questions.

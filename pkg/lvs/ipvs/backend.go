@@ -6,7 +6,7 @@ import (
 )
 
 // Backend carries tables into the kernel of this node, in the network namespace of
-// the calling thread. Only Read may be called beside another method.
+// the calling thread. Only Read and Connections may be called beside another method.
 type Backend interface {
 	// Name is "IPVS" or "nftables".
 	Name() string

@@ -1,0 +1,180 @@
+package pathprobe
+
+import (
+	"encoding/binary"
+	"net"
+	"net/netip"
+	"os"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/vishvananda/netlink"
+	"github.com/vishvananda/netlink/nl"
+	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/lrm/cgroup"
+	"github.com/quorate/quorate/pkg/health/clientpath"
+	"github.com/quorate/quorate/pkg/sys/procfs"
+)
+
+// Links returns this node's addresses on Ethernet interfaces, without the floating ones. What cannot be read is left out.
+func Links(floating []clientpath.Address) (out []clientpath.Link) {
+	moves := make(map[netip.Addr]bool, len(floating))
+	for _, a := range floating {
+		moves[a.IP] = true
+	}
+	addresses, _ := netlink.AddrList(nil, netlink.FAMILY_ALL)
+	for _, a := range addresses {
+		own, err := netip.ParsePrefix(a.IPNet.String())
+		if err != nil || moves[own.Addr()] || !own.Addr().IsGlobalUnicast() || a.Flags&(unix.IFA_F_TENTATIVE|unix.IFA_F_DADFAILED) != 0 {
+			continue
+		}
+		link, err := netlink.LinkByIndex(a.LinkIndex)
+		if err != nil {
+			continue
+		}
+		if l := link.Attrs(); l.EncapType == "ether" && len(l.HardwareAddr) == 6 && l.RawFlags&unix.IFF_NOARP == 0 {
+			out = append(out, clientpath.Link{Name: l.Name, Index: l.Index, MAC: [6]byte(l.HardwareAddr), Own: own, Router: Router(l.Index, own.Addr())})
+		}
+	}
+	return out
+}
+
+// Router looks up how a distant address is reached through an interface, and sends nothing.
+// Listing the routes would be too much work on a host that has those of the whole Internet.
+func Router(index int, own netip.Addr) (router netip.Addr) {
+	distant, how := net.ParseIP("2000::"), &netlink.RouteGetOptions{OifIndex: index}
+	if own.Is4() {
+		distant, how.SrcAddr = net.IPv4(1, 0, 0, 0), own.AsSlice()
+	}
+	if routes, err := netlink.RouteGetWithOptions(distant, how); err == nil && len(routes) > 0 && routes[0].LinkIndex == index {
+		router, _ = netip.AddrFromSlice(routes[0].Gw)
+	}
+	return router.Unmap()
+}
+
+// socket is a TCP socket as sock_diag(7) describes it.
+type socket struct {
+	local, remote netip.AddrPort
+	inode         uint32
+	v6Only        bool
+}
+
+// The sets of TCP states. Those of connected have completed a handshake.
+const (
+	listening = 1 << unix.BPF_TCP_LISTEN
+	connected = 1<<unix.BPF_TCP_ESTABLISHED | 1<<unix.BPF_TCP_FIN_WAIT1 | 1<<unix.BPF_TCP_FIN_WAIT2 | 1<<unix.BPF_TCP_TIME_WAIT |
+		1<<unix.BPF_TCP_CLOSE_WAIT | 1<<unix.BPF_TCP_LAST_ACK | 1<<unix.BPF_TCP_CLOSING
+)
+
+// eachSocket visits the sockets in some states. A kernel without IPv6 has none of that family.
+func eachSocket(states uint32, visit func(socket)) {
+	const size, v6Only = 72, 11 // of struct inet_diag_msg; INET_DIAG_SKV6ONLY
+	for family, length := range map[byte]int{unix.AF_INET: net.IPv4len, unix.AF_INET6: net.IPv6len} {
+		body := make([]byte, 56) // struct inet_diag_req_v2
+		body[0], body[1] = family, unix.IPPROTO_TCP
+		binary.NativeEndian.PutUint32(body[4:], states)
+		request := nl.NewNetlinkRequest(nl.SOCK_DIAG_BY_FAMILY, unix.NLM_F_DUMP)
+		request.AddRawData(body)
+		_ = request.ExecuteIter(unix.NETLINK_INET_DIAG, nl.SOCK_DIAG_BY_FAMILY, func(m []byte) bool {
+			if len(m) < size {
+				return true
+			}
+			end := func(ip, port []byte) netip.AddrPort {
+				a, _ := netip.AddrFromSlice(ip[:length])
+				return netip.AddrPortFrom(a.Unmap(), order.Uint16(port))
+			}
+			s := socket{local: end(m[8:], m[4:]), remote: end(m[24:], m[6:]), inode: binary.NativeEndian.Uint32(m[68:])}
+			attrs, _ := nl.ParseRouteAttr(m[size:])
+			for _, a := range attrs {
+				s.v6Only = s.v6Only || a.Attr.Type == v6Only && len(a.Value) > 0 && a.Value[0] != 0
+			}
+			visit(s)
+			return true
+		})
+	}
+}
+
+// Sockets follows the TCP sockets of this node. The zero value is ready.
+type Sockets struct {
+	owners map[netip.AddrPort][]clientpath.Process
+	// nextSearch keeps the searches through all processes to a five-hundredth of the time.
+	nextSearch time.Time
+	clients    map[netip.AddrPort]map[netip.AddrPort]bool
+}
+
+// Listeners returns those that other machines may reach or a check may ask. Their processes are looked for when one is new.
+func (s *Sockets) Listeners() (out []clientpath.Listener) {
+	links, fresh := map[string]netip.AddrPort{}, false
+	owners := map[netip.AddrPort][]clientpath.Process{}
+	eachSocket(listening, func(l socket) {
+		out = append(out, clientpath.Listener{At: l.local, V6Only: l.v6Only})
+		links["socket:["+strconv.Itoa(int(l.inode))+"]"] = l.local
+		if list, known := s.owners[l.local]; known {
+			owners[l.local] = list
+		} else {
+			fresh = true
+		}
+	})
+	if began := time.Now(); fresh && began.After(s.nextSearch) {
+		owners = search(links)
+		s.nextSearch = began.Add(min(500*time.Since(began), time.Minute))
+	}
+	s.owners = owners
+	for i := range out {
+		out[i].Owners = owners[out[i].At]
+	}
+	return out
+}
+
+// search finds the processes that have some sockets open. It leaves out init, which holds those of unrelated units.
+func search(links map[string]netip.AddrPort) map[netip.AddrPort][]clientpath.Process {
+	const early = 1024 // listeners are opened before connections
+	out := map[netip.AddrPort][]clientpath.Process{}
+	for _, at := range links {
+		out[at] = nil
+	}
+	for _, pid := range procfs.PIDs() {
+		dir, err := os.Open(procfs.Dir(pid) + "/fd")
+		if err != nil {
+			continue
+		}
+		fds, _ := dir.Readdirnames(early)
+		dir.Close()
+		var p clientpath.Process
+		for _, fd := range fds {
+			at, listens := links[procfs.Link(pid, "fd/"+fd)]
+			if listens && p.PID == 0 {
+				p = clientpath.Process{PID: pid, Name: procfs.Name(pid), Cgroup: string(cgroup.Of(pid))}
+			}
+			if listens && pid != 1 && !slices.Contains(out[at], p) {
+				out[at] = append(out[at], p)
+			}
+		}
+	}
+	return out
+}
+
+// Reached returns those of some ports to which another machine has connected since the last call that named them.
+func (s *Sockets) Reached(ports []netip.AddrPort, links []clientpath.Link) map[netip.AddrPort]bool {
+	before := s.clients
+	if s.clients = nil; len(ports) == 0 {
+		return nil
+	}
+	s.clients = map[netip.AddrPort]map[netip.AddrPort]bool{}
+	for _, at := range ports {
+		s.clients[at] = map[netip.AddrPort]bool{}
+	}
+	out := map[netip.AddrPort]bool{}
+	eachSocket(connected, func(c socket) {
+		from := c.remote.Addr()
+		if s.clients[c.local] == nil || from == c.local.Addr() || from.IsLoopback() || slices.ContainsFunc(links, func(l clientpath.Link) bool { return l.Own.Addr() == from }) {
+			return
+		}
+		if s.clients[c.local][c.remote] = true; before[c.local] != nil && !before[c.local][c.remote] {
+			out[c.local] = true
+		}
+	})
+	return out
+}

@@ -1,0 +1,193 @@
+package pathprobe
+
+import (
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+	"os/exec"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/vishvananda/netns"
+	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/pkg/health/clientpath"
+)
+
+// wire is two network namespaces with a cable between them. The test runs in the near one.
+type wire struct {
+	testing.TB
+	near, far netns.NsHandle
+}
+
+func newWire(t testing.TB) *wire {
+	runtime.LockOSThread() // never unlocked: the thread ends with the test
+	w := &wire{TB: t}
+	for _, ns := range []*netns.NsHandle{&w.far, &w.near} {
+		var err error
+		if *ns, err = netns.New(); err != nil {
+			t.Skipf("SKIPPED: no network namespace can be made: %v", err)
+		}
+		t.Cleanup(func() { _ = ns.Close() })
+	}
+	const up = "ip link set lo up; ip link set eth0 up; ip address add 192.0.2.%d/24 dev eth0; ip address add 2001:db8::%[1]d/64 dev eth0 nodad"
+	w.sh(fmt.Sprintf("ip link add eth0 type veth peer name eth0 netns /proc/%d/fd/%d; ", os.Getpid(), w.far) + fmt.Sprintf(up, 2))
+	const ready = "; until ip link show eth0 | grep -q state.UP; do sleep 0.1; done"
+	w.there(func() { w.sh(fmt.Sprintf(up, 1) + ready) })
+	w.sh("true" + ready)
+	return w
+}
+
+func (w *wire) sh(script string) {
+	w.Helper()
+	if out, err := exec.Command("sh", "-ec", script).CombinedOutput(); err != nil {
+		w.Fatalf("%s: %v: %s", script, err, out)
+	}
+}
+
+func (w *wire) there(f func()) {
+	for _, ns := range []netns.NsHandle{w.far, w.near} {
+		if err := netns.Set(ns); err != nil {
+			w.Fatal(err)
+		}
+		if ns == w.far {
+			f()
+		}
+	}
+}
+
+func (w *wire) listen() (l *net.TCPListener) {
+	w.there(func() {
+		var err error
+		if l, err = net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv6unspecified, Port: 80}); err != nil {
+			w.Fatal(err)
+		}
+	})
+	w.Cleanup(func() { l.Close() })
+	return l
+}
+
+func (w *wire) question(address, witness string, ports ...uint16) clientpath.Question {
+	ip, links := netip.MustParseAddr(address), Links(nil)
+	i := slices.IndexFunc(links, func(l clientpath.Link) bool { return l.Own.Contains(ip) })
+	if i < 0 {
+		w.Fatalf("no link to %s in %v", ip, links)
+	}
+	return clientpath.Question{Target: clientpath.Target{IP: ip}, Link: links[i], Ports: ports, Witnesses: []netip.Addr{netip.MustParseAddr(witness)}}
+}
+
+func TestAnswers(t *testing.T) {
+	w := newWire(t)
+	l := w.listen()
+	const drop = `nft add table inet f; nft add chain inet f in '{type filter hook %s priority 0;}'; nft add rule inet f in %s drop`
+	w.there(func() {
+		w.sh("ip address add 192.0.2.10/24 dev eth0; ip address add 2001:db8::10/64 dev eth0 nodad; " + fmt.Sprintf(drop, "input", "tcp dport 82"))
+	})
+	// Nothing of the asking node's own has a part in the answer.
+	w.sh("ip address add 192.0.2.10/32 dev lo; ip route add blackhole 2001:db8::10; " + fmt.Sprintf(drop, "output", "meta l4proto tcp"))
+	var p Prober
+	check := func(when, want string) {
+		t.Helper()
+		for _, net := range []string{"192.0.2.", "2001:db8::"} {
+			questions := []clientpath.Question{w.question(net+"10", net+"1", 80, 81, 82), w.question(net+"11", net+"1", 80)}
+			if err := p.Ask(questions, false); err != nil {
+				t.Fatal(err)
+			}
+			slices.SortFunc(questions, func(a, b clientpath.Question) int { return a.IP.Compare(b.IP) })
+			if got := fmt.Sprint(questions[0].Answers, questions[1].Answers); got != want {
+				t.Errorf("%s, in %s: %s, want %s", when, net, got, want)
+			}
+		}
+	}
+	check("at first", "map[0:open 80:open 81:refused 82:silent] map[0:absent]")
+	if err := l.SetDeadline(time.Now().Add(10 * time.Millisecond)); err != nil {
+		t.Fatal(err)
+	}
+	if c, err := l.Accept(); err == nil {
+		t.Errorf("the server has got a connection from %s", c.RemoteAddr())
+	}
+	w.there(func() {
+		w.sh(`test -z "$(ss -Htn state syn-recv)"; ip link set eth0 down`)
+	})
+	check("without a network", "map[0:blind] map[0:blind]")
+}
+
+func TestSockets(t *testing.T) {
+	w := newWire(t)
+	w.listen()
+	var s Sockets
+	at := []netip.AddrPort{netip.MustParseAddrPort("192.0.2.1:80")}
+	connect := func() {
+		c, err := net.Dial("tcp", at[0].String())
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { c.Close() })
+	}
+	connect()
+	w.there(func() {
+		if got := s.Listeners(); len(got) != 1 || got[0].V6Only || len(got[0].Owners) != 1 || got[0].Owners[0].PID != os.Getpid() {
+			t.Errorf("listeners: %+v", got)
+		}
+		s.Reached(at, nil)
+		if connect(); s.Reached(at, nil)[at[0]] {
+			t.Error("an old connection or a local one counts as a client")
+		}
+	})
+	connect()
+	w.there(func() {
+		if !s.Reached(at, nil)[at[0]] {
+			t.Error("a new client does not count")
+		}
+	})
+}
+
+// BenchmarkRound is all that a node does in a round when another holds 200 addresses. The
+// processor time includes that of the other side's kernel, which a virtual cable charges to the sender.
+func BenchmarkRound(b *testing.B) {
+	w := newWire(b)
+	w.listen()
+	world := &clientpath.World{Self: "n2", Links: Links(nil), Reports: clientpath.Reports{"n1": {Entries: map[string]clientpath.Entry{}}}}
+	var script strings.Builder
+	for i := range 200 {
+		a := clientpath.Address{ID: fmt.Sprint("vip", i), IP: netip.AddrFrom4([4]byte{192, 0, 2, byte(10 + i)}), Holder: "n1"}
+		world.Addresses, world.Reports["n1"].Entries[a.ID] = append(world.Addresses, a), clientpath.Entry{IP: a.IP, Held: &clientpath.Held{Ports: []uint16{0, 80}}}
+		fmt.Fprintf(&script, "address add %s/24 dev eth0\n", a.IP)
+	}
+	w.there(func() { w.sh("echo '" + script.String() + "' | ip -batch -") })
+	used := func() time.Duration {
+		var u unix.Rusage
+		_ = unix.Getrusage(unix.RUSAGE_SELF, &u)
+		return time.Duration(u.Utime.Nano() + u.Stime.Nano())
+	}
+	var p Prober
+	var s Sockets
+	m, before := clientpath.New(clientpath.Report{}), used()
+	for b.Loop() {
+		world.Listeners = s.Listeners()
+		questions := m.Questions(world, true)
+		if err := p.Ask(questions, true); err != nil || len(questions) != 200 || questions[0].Answers[80] != clientpath.Open {
+			b.Fatal(err, questions[0])
+		}
+		m.Answered(questions)
+		m.Suspects(world, time.Now())
+		m.Decide(world, nil, time.Now())
+	}
+	b.ReportMetric(100*float64(used()-before)/float64(b.N)/float64(clientpath.Interval), "%core")
+}
+
+func FuzzParse(f *testing.F) {
+	for _, ends := range [][2]string{{"192.0.2.1:80", "192.0.2.2:40000"}, {"[2001:db8::1]:80", "[2001:db8::2]:40000"}} {
+		p := segment([6]byte{}, netip.MustParseAddrPort(ends[0]), netip.MustParseAddrPort(ends[1]), 1, flagSYN)
+		f.Add(p.protocol, p.data)
+	}
+	f.Fuzz(func(t *testing.T, protocol uint16, data []byte) {
+		if r, ok := parse(protocol, data); ok && !r.from.IsValid() {
+			t.Errorf("an answer from nowhere: %+v", r)
+		}
+	})
+}

@@ -1,0 +1,224 @@
+package clientpath
+
+import (
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+)
+
+const (
+	// confirm is the least time between a suspicion and the verdict, in which a client may disprove it,
+	// and between the verdict and a move. Each step thus takes a full round.
+	confirm = Interval * 3 / 4
+	// startup is how long after a move a service may take to open its first port and still be expected there.
+	startup = time.Minute
+)
+
+// Machine is the state of one node. A step calls Questions, Answered, Suspects and Decide, in that order.
+type Machine struct {
+	states  map[string]*state
+	watches map[Target]*watch
+	round   int
+}
+
+// state is what this node knows of an address.
+type state struct {
+	Entry
+	tenure *tenure
+}
+
+// tenure is a time in which this node holds an address with the same servers.
+type tenure struct {
+	servers Servers
+	since   time.Time
+	ports   []uint16
+	// worked are the ports that have answered in this time, and failing since when others have not.
+	worked  map[uint16]bool
+	failing map[uint16]time.Time
+}
+
+// New returns a machine that goes on from the last report of an earlier daemon.
+func New(last Report) *Machine {
+	m := &Machine{states: map[string]*state{}, watches: map[Target]*watch{}}
+	for id, e := range last.Entries {
+		m.states[id] = &state{Entry: Entry{IP: e.IP, Worked: e.Worked, Left: e.Left}}
+	}
+	return m
+}
+
+// Forget drops what has worked at an address, and lets this node have it again.
+func (m *Machine) Forget(id string) { delete(m.states, id) }
+
+// Suspects weighs the other nodes' reports, and returns the ports of this node's addresses that seem to be down.
+func (m *Machine) Suspects(w *World, now time.Time) (out []netip.AddrPort) {
+	states := make(map[string]*state, len(w.Addresses))
+	for _, a := range w.Addresses {
+		s := m.states[a.ID]
+		if s == nil || s.IP != a.IP || a.Disabled {
+			s = &state{Entry: Entry{IP: a.IP}}
+		}
+		states[a.ID], s.Own = s, w.link(a).Own.Addr()
+		if s.Serves, s.Bound = w.ports(a, s.Own); a.Holder != w.Self {
+			if holder := w.Reports[a.Holder].entry(a); holder.Held != nil {
+				s.Worked = holder.Worked
+			}
+			s.tenure = nil
+			continue
+		}
+		for _, port := range s.hold(w, a, now) {
+			if port != Neighbor {
+				out = append(out, netip.AddrPortFrom(a.IP, port))
+			}
+		}
+	}
+	m.states = states
+	return out
+}
+
+// hold follows the ports of an address that this node has, and returns those that fail.
+func (s *state) hold(w *World, a Address, now time.Time) (failing []uint16) {
+	if s.tenure == nil || !s.tenure.servers.equal(a.Servers) {
+		s.tenure = &tenure{servers: a.Servers, since: now, worked: map[uint16]bool{}}
+	}
+	t := s.tenure
+	// A service that closes one of its ports means it. One that has none left serves nobody, which only
+	// a database and a director report by themselves.
+	if _, directs := w.virtual[a.IP]; len(s.Serves) > 0 || a.Database != 0 || directs || t.ports == nil {
+		t.ports = append([]uint16{Neighbor}, s.Serves...)
+	} else {
+		t.ports = only(t.ports, func(port uint16) bool { return port == Neighbor || slices.Contains(s.Worked, port) })
+	}
+	if len(t.ports) > 1 || now.Sub(t.since) > startup {
+		s.Worked = only(s.Worked, func(port uint16) bool { return slices.Contains(t.ports, port) })
+	}
+	before := t.failing
+	t.failing = nil
+	for _, port := range t.ports {
+		switch answer, worked := w.Reports.answer(w.Self, a.IP, port), slices.Contains(s.Worked, port); {
+		case answer == Open:
+			if t.worked[port] = true; !worked {
+				s.Worked = sorted(append(slices.Clone(s.Worked), port))
+			}
+		case answer != "" && worked && (port == Neighbor || answer != Absent):
+			if t.failing == nil {
+				t.failing = map[uint16]time.Time{}
+			}
+			if t.failing[port] = before[port]; before[port].IsZero() {
+				t.failing[port] = now
+			}
+			failing = append(failing, port)
+		}
+	}
+	return failing
+}
+
+// only leaves the list as it is, because reports share it.
+func only(ports []uint16, keep func(uint16) bool) []uint16 {
+	return slices.DeleteFunc(slices.Clone(ports), func(port uint16) bool { return !keep(port) })
+}
+
+// Decide returns this node's report. reached are the suspects to which a client has connected since
+// the last step: their firewall now admits only clients, or is repaired, so they are verified anew.
+func (m *Machine) Decide(w *World, reached map[netip.AddrPort]bool, now time.Time) Report {
+	r := Report{Entries: make(map[string]Entry, len(w.Addresses)), Sights: m.sights()}
+	all := Reports{w.Self: r}
+	maps.Copy(all, w.Reports)
+	for _, a := range w.Addresses {
+		s := m.states[a.ID]
+		s.Held, r.Entries[a.ID] = nil, s.Entry
+		switch {
+		case s.tenure != nil:
+			s.Held = s.verdict(w, a, reached, now)
+			s.Left = s.leave(w.Self, a, all, now)
+		case s.Left == nil || a.Holder == "":
+		case !a.Alone, !slices.Contains(s.Worked, s.Left.Port), s.Left.Proved && all.serves(w.Self, a, s.Worked) == yes:
+			s.Left = nil
+		default:
+			s.Left = &Left{Port: s.Left.Port, Why: s.Left.Why, Proved: s.Left.Proved}
+		}
+		r.Entries[a.ID] = s.Entry
+	}
+	return r
+}
+
+func (s *state) verdict(w *World, a Address, reached map[netip.AddrPort]bool, now time.Time) *Held {
+	h := &Held{Ports: s.tenure.ports, Reals: w.virtual[a.IP].reals}
+	for _, port := range h.Ports {
+		answer := w.Reports.answer(w.Self, a.IP, port)
+		switch since, fails := s.tenure.failing[port]; {
+		case fails && reached[netip.AddrPortFrom(a.IP, port)]:
+			s.Worked = only(s.Worked, func(other uint16) bool { return other != port })
+		case fails && now.Sub(since) >= confirm:
+			if h.Down = append(h.Down, port); h.Why == "" {
+				h.Why = answer
+			}
+		case answer != "" && !slices.Contains(s.Worked, port):
+			h.Unverified = append(h.Unverified, port)
+		}
+	}
+	return h
+}
+
+// leave decides whether the holder gives the address up. It does if the fault is its own, or has come
+// about here. A fault that the address has brought along therefore takes it no further.
+func (s *state) leave(self string, a Address, all Reports, now time.Time) *Left {
+	if len(s.Held.Down) == 0 || !a.Alone {
+		return nil
+	}
+	port := s.Held.Down[0]
+	needed := only(s.Worked, func(port uint16) bool { return slices.Contains(s.Held.Ports, port) })
+	own := all.serves(self, a, needed)
+	if own == unknown || own == yes && !s.tenure.worked[port] || now.Sub(s.tenure.failing[port]) < 2*confirm {
+		return nil
+	}
+	left := &Left{Port: port, Why: s.Held.Why, Proved: own == no}
+	for _, node := range slices.Sorted(maps.Keys(all)) {
+		e, fit := all[node].entry(a), all.serves(node, a, needed)
+		// A holder that is cut off cannot ask its only peer, but that one hears the witness.
+		hears := port == Neighbor && all[node].Sights[a.IP].at(Neighbor) == Absent
+		if node != self && e.Left == nil && (fit == yes || fit == unknown && hears) {
+			left.To = append(left.To, node)
+		}
+	}
+	if left.To == nil {
+		return nil
+	}
+	return left
+}
+
+type knowledge int
+
+const (
+	unknown knowledge = iota
+	no
+	yes
+)
+
+// serves tells whether a node has servers for some ports of an address, and lets others reach those ports.
+func (rs Reports) serves(node string, a Address, ports []uint16) knowledge {
+	e, out := rs[node].entry(a), yes
+	for _, port := range ports {
+		switch answer := rs.answer(node, e.Own, port); {
+		case port != Neighbor && !slices.Contains(e.Serves, port):
+			return no
+		case answer == "":
+			out = unknown
+		case answer != Open && (answer != Refused || !e.Bound):
+			return no
+		}
+	}
+	return out
+}
+
+// Leaving returns the value of pengine.NoPathAttribute.
+func (r Report) Leaving() string {
+	var words []string
+	for id, e := range r.Entries {
+		if e.Left != nil {
+			words = append(words, id+":"+strings.Join(e.Left.To, ","))
+		}
+	}
+	return strings.Join(sorted(words), " ")
+}

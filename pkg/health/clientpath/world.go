@@ -1,0 +1,162 @@
+package clientpath
+
+import (
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/lvs"
+)
+
+// maxPorts bounds the ports that are asked at one address.
+const maxPorts = 16
+
+// World is what a node knows. [World.Read] fills in the cluster's part, and the caller the host's.
+type World struct {
+	Self      string
+	Addresses []Address
+	// Reports are those of the other nodes.
+	Reports Reports
+
+	Links     []Link
+	Listeners []Listener
+
+	virtual map[netip.Addr]virtual
+	// These are what the cluster's part was last made of.
+	basis, director *cib.Element
+	published       map[string]string
+}
+
+// Link is an address of this node's own, on an Ethernet interface.
+type Link struct {
+	Name  string
+	Index int
+	MAC   [6]byte
+	Own   netip.Prefix
+	// Router is invalid if no default route leads through the interface.
+	Router netip.Addr
+}
+
+// Listener is a listening TCP socket of this node.
+type Listener struct {
+	At     netip.AddrPort
+	V6Only bool
+	Owners []Process
+}
+
+// Process has a listening socket open.
+type Process struct {
+	PID          int
+	Name, Cgroup string
+}
+
+// virtual is what this node's director does at an address.
+type virtual struct {
+	ports []uint16
+	reals []netip.Addr
+}
+
+// Read takes a new document. What has not changed is not worked out again.
+func (w *World) Read(root *cib.Element) {
+	basis, director := cib.New("basis", "quorum", root.Get("have-quorum")).WithChild(root.First("configuration")), cib.New("status")
+	for _, n := range root.First("status").All("node_state") {
+		settings := slices.DeleteFunc(attributes(n), func(p *cib.Element) bool { return strings.HasPrefix(p.Get("name"), "#") })
+		basis = basis.WithChild(n.WithChildren(append(settings, n.All("lrm")...)...))
+		if n.Get("uname") == w.Self {
+			reports := slices.DeleteFunc(attributes(n), func(p *cib.Element) bool { return !lvs.IsReport(p.Get("name")) })
+			director = director.WithChild(n.WithChildren(cib.New("transient_attributes").WithChild(cib.New("instance_attributes").WithChildren(reports...))))
+		}
+	}
+	if !cib.Equal(basis, w.basis) {
+		w.Addresses = plan(root, w.Self)
+	}
+	if !cib.Equal(director, w.director) {
+		w.virtual = virtuals(lvs.ReadReports(cib.New("cib").WithChild(director)))
+	}
+	values, reports := published(root), Reports{}
+	delete(values, w.Self)
+	for node, value := range values {
+		if reports[node] = w.Reports[node]; value != w.published[node] {
+			reports[node] = Decode(value)
+		}
+	}
+	w.basis, w.director, w.published, w.Reports = basis, director, values, reports
+}
+
+// virtuals leaves out the ports of services without a real server, which the director reports itself.
+func virtuals(reports []lvs.Report) map[netip.Addr]virtual {
+	out := map[netip.Addr]virtual{}
+	for _, r := range reports {
+		for _, s := range r.Services {
+			at, _ := netip.ParseAddrPort(s.Address) // a firewall mark has none
+			v := out[at.Addr()]
+			if s.Protocol == "tcp" && at.Port() != 0 && s.Serves() {
+				v.ports = append(v.ports, at.Port())
+			}
+			for _, server := range s.Servers {
+				if real, err := netip.ParseAddrPort(server.Address); err == nil && !slices.Contains(v.reals, real.Addr()) {
+					v.reals = append(v.reals, real.Addr())
+				}
+			}
+			out[at.Addr()] = v
+		}
+	}
+	return out
+}
+
+// link returns where an address is asked for: in its network, or else on the interface that it names.
+func (w *World) link(a Address) (out Link) {
+	for _, l := range w.Links {
+		switch {
+		case a.NIC != "" && a.NIC != l.Name:
+		case l.Own.Contains(a.IP):
+			return l
+		case a.NIC != "" && !out.Own.IsValid() && l.Own.Addr().Is4() == a.IP.Is4():
+			out = l
+		}
+	}
+	return out
+}
+
+// runs reports whether a process is one that the checks name or that a tied resource has started.
+func (s Servers) runs(p Process) bool {
+	if slices.ContainsFunc(s.Processes, func(name string) bool { return name[:min(len(name), 15)] == p.Name }) { // the kernel keeps 15 bytes
+		return true
+	}
+	for part := range strings.SplitSeq(p.Cgroup, "/") {
+		if slices.Contains(s.Cgroups, cib.BaseID(part)) {
+			return true
+		}
+	}
+	return false
+}
+
+// ports returns those at which this node serves an address, and whether any is closed at its own address.
+// A socket that answers at every address, like that of sshd, counts only if the address has a reason to need it.
+func (w *World) ports(a Address, own netip.Addr) (ports []uint16, bound bool) {
+	var checked []Process
+	for i := range w.Listeners {
+		if l := &w.Listeners[i]; slices.Contains(a.Checked, l.At.Port()) {
+			checked = append(checked, l.Owners...)
+		}
+	}
+	ports = slices.Clone(w.virtual[a.IP].ports)
+	bound = len(ports) > 0
+	for i := range w.Listeners {
+		l := &w.Listeners[i]
+		ip, port := l.At.Addr(), l.At.Port()
+		if ip != a.IP && (!ip.IsUnspecified() || ip.Is4() != a.IP.Is4() && (ip.Is4() || l.V6Only)) {
+			continue
+		}
+		wanted := port == a.Database || slices.Contains(a.Checked, port) ||
+			slices.ContainsFunc(l.Owners, func(p Process) bool { return slices.Contains(checked, p) || a.runs(p) }) ||
+			// A name server binds to each address that it finds.
+			ip == a.IP && !slices.ContainsFunc(w.Listeners, func(o Listener) bool { return o.At == netip.AddrPortFrom(own, port) })
+		if wanted {
+			ports, bound = append(ports, port), bound || ip == a.IP
+		}
+	}
+	ports = sorted(ports)
+	return ports[:min(len(ports), maxPorts)], bound
+}

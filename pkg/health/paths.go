@@ -1,0 +1,124 @@
+package health
+
+import (
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/quorate/quorate/pkg/finding"
+	"github.com/quorate/quorate/pkg/health/clientpath"
+)
+
+// PathState is what other nodes find when they ask a floating address.
+type PathState string
+
+// The states of a path.
+const (
+	Verified    PathState = "verified"
+	NotVerified PathState = "not-verified"
+	PathDown    PathState = "down"
+)
+
+// Path is the clients' way to a floating address.
+type Path struct {
+	State PathState `json:"state"`
+	// Ports are the TCP ports that are asked. Without any, only the address is.
+	Ports []uint16 `json:"ports,omitempty"`
+}
+
+func portList(ports []uint16) string {
+	var words []string
+	for _, port := range ports {
+		if port != clientpath.Neighbor {
+			words = append(words, strconv.Itoa(int(port)))
+		}
+	}
+	return strings.Join(words, ", ")
+}
+
+// paths passes on the verdicts of the nodes that hold addresses.
+func (a *assessment) paths() {
+	if !a.Quorum {
+		return
+	}
+	a.pathReports = clientpath.Read(a.Root)
+	for i := range a.Resources {
+		r := &a.Resources[i]
+		if r.Address == "" || r.State != Running || len(r.Nodes) != 1 {
+			continue
+		}
+		e := a.pathReports[r.Nodes[0]].Entries[r.ID]
+		h := e.Held
+		if r.Path = (&Path{State: NotVerified}); h == nil || len(h.Ports) == 0 {
+			continue
+		}
+		r.Path.Ports = h.Ports[1:]
+		switch {
+		case len(h.Down) > 0:
+			switch r.Path.State = PathDown; h.Why {
+			case clientpath.Absent:
+				a.Findings.Add(finding.PathAbsent, r.ID, r.Nodes[0], r.Address)
+			case clientpath.Refused:
+				a.Findings.Add(finding.PathRefused, r.ID, r.Nodes[0], r.Address, portList(h.Down))
+			default:
+				a.Findings.Add(finding.PathSilent, r.ID, r.Nodes[0], r.Address, portList(h.Down))
+			}
+		case slices.Equal(h.Ports, e.Worked):
+			r.Path.State = Verified
+		}
+	}
+}
+
+// unverifiedPaths adds to what is unproved the ports that have never answered.
+func (a *assessment) unverifiedPaths() {
+	var list []string
+	for _, r := range a.Resources {
+		if r.Path == nil {
+			continue
+		}
+		if h := a.pathReports[r.Nodes[0]].Entries[r.ID].Held; h != nil && portList(h.Unverified) != "" {
+			list = append(list, r.ID+" port "+portList(h.Unverified))
+		}
+	}
+	if list != nil {
+		a.Unproved = strings.TrimPrefix(a.Unproved+"; that clients reach "+few(list)+" (not verified: other nodes get no answer, but a firewall may admit only clients)", "; ")
+	}
+}
+
+// pathObstacles adds the standbys that an address has left, and those that do not hear it.
+func (a *assessment) pathObstacles(obstacles map[string][]finding.Obstacle) {
+	for _, node := range slices.Sorted(maps.Keys(a.pathReports)) {
+		report := a.pathReports[node]
+		for _, r := range a.Resources {
+			if r.Path == nil || r.Nodes[0] == node || Banned(a.res.Find(r.ID), node) ||
+				slices.ContainsFunc(obstacles[node], func(o finding.Obstacle) bool { return o.Resource == r.ID }) {
+				continue
+			}
+			ip, _ := netip.ParseAddr(r.Address)
+			o := finding.Obstacle{Resource: r.ID, Cause: finding.NoNetwork, Starts: true, Remedy: "check its switch port, VLAN and interface"}
+			switch left, sight := report.Entries[r.ID].Left, report.Sights[ip]; {
+			case left != nil:
+				o.Text = "other nodes got no answer to ARP or neighbor discovery"
+				if left.Why == clientpath.Silent {
+					o.Cause, o.Text, o.Remedy = finding.PortBlocked, fmt.Sprintf("other nodes got no answer at TCP port %d", left.Port), "check its firewall and routes"
+				} else if left.Why == clientpath.Refused {
+					o.Cause, o.Text, o.Remedy = finding.WrongPort, fmt.Sprintf("connections to TCP port %d were refused", left.Port), "check where the service listens, and its firewall"
+				}
+				if !left.Proved {
+					a.Findings.Add(finding.PathLeft, r.ID, node, o.Text)
+					continue
+				}
+			case sight.Long && sight.Node == r.Nodes[0] && r.Path.State != PathDown:
+				o.Text = fmt.Sprintf("it gets no answer when it asks who has %s, which is active on %s. Either %s is cut off from that network, or %[2]s is; in that case the address is unreachable now", ip, sight.Node, node)
+				o.Remedy = "check the VLAN and the switch ports of both nodes; if all standbys report this, begin with " + sight.Node
+			default:
+				continue
+			}
+			obstacles[node] = append(obstacles[node], o)
+			a.Findings.Add(finding.Unfit.Because(o.Cause), r.ID, node, o.Text, o.Remedy)
+		}
+	}
+}
