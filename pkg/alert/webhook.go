@@ -59,10 +59,7 @@ func (t Target) checkWebhook(address string) error {
 			return err
 		}
 	}
-	fault := func(level finding.Level) finding.Finding {
-		return finding.Finding{Level: level, Code: "code", Cause: "cause", Subject: "subject", Object: "object", Text: "text", Remedy: "remedy"}
-	}
-	both := finding.List{fault(finding.Down), fault(finding.Degraded)}
+	both := finding.List{finding.NoPrimary.New("db", "why", "fix"), finding.ServerFault.New("db", "node", "fails")}
 	for _, m := range []Message{{Kind: AboutTest}, {Kind: AboutEvent}, {Kind: AboutEvent, Findings: both[:1]},
 		{Kind: AboutHealth, State: finding.Down, Findings: both},
 		{Kind: AboutHealth, State: finding.Degraded, Findings: both[1:], Resolved: both[:1]},
