@@ -121,7 +121,7 @@ func (p *pathWatch) step(d *Daemon, root *cib.Element, full bool) (spent time.Du
 		w.Listeners = p.sockets.Listeners()
 	}
 	questions := p.machine.Questions(w, full)
-	if err := p.prober.Ask(questions, full); err != nil && err.Error() != p.complaint {
+	if err := p.prober.Ask(questions); err != nil && err.Error() != p.complaint {
 		p.complaint = err.Error()
 		d.log.Warn(fmt.Sprintf("this node cannot ask the floating addresses of the others: %v", err))
 	}

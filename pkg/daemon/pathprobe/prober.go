@@ -11,6 +11,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"net/netip"
 	"slices"
@@ -28,6 +29,8 @@ const (
 	patience = 250 * time.Millisecond
 	// refresh is how many known addresses a round asks for again. Switches limit the rate of ARP.
 	refresh = 16
+	// remembered is for how many rounds a hardware address is kept that has not answered again.
+	remembered = 1000
 	// burst is how many addresses are asked before their answers are read, which must fit into the socket.
 	burst = 8
 )
@@ -72,8 +75,7 @@ type round struct {
 }
 
 // Ask fills in the answers. It returns as soon as all are good, and otherwise within a second.
-// full tells that addresses which are left out are no longer of interest.
-func (p *Prober) Ask(questions []clientpath.Question, full bool) error {
+func (p *Prober) Ask(questions []clientpath.Question) error {
 	if len(questions) == 0 {
 		return nil
 	}
@@ -105,15 +107,15 @@ func (p *Prober) Ask(questions []clientpath.Question, full bool) error {
 			return err
 		}
 	}
-	p.conclude(r, full)
+	p.conclude(r)
 	return nil
 }
 
-func (p *Prober) conclude(r *round, full bool) {
-	before := p.known
-	if p.round++; full || before == nil {
-		p.known = make(map[clientpath.Target]neighbor, len(r.hosts))
+func (p *Prober) conclude(r *round) {
+	if p.round++; p.known == nil {
+		p.known = map[clientpath.Target]neighbor{}
 	}
+	maps.DeleteFunc(p.known, func(_ clientpath.Target, n neighbor) bool { return p.round-n.round > remembered })
 	for _, h := range r.hosts {
 		if h.due {
 			delete(p.known, h.Target)
@@ -124,7 +126,7 @@ func (p *Prober) conclude(r *round, full bool) {
 			}
 			continue
 		}
-		n := neighbor{h.mac, before[h.Target].round}
+		n := neighbor{h.mac, p.known[h.Target].round}
 		if r.heard[place{h.Link.Index, h.IP}] {
 			n.round = p.round
 		}

@@ -94,7 +94,7 @@ func TestAnswers(t *testing.T) {
 		t.Helper()
 		for _, net := range []string{"192.0.2.", "2001:db8::"} {
 			questions := []clientpath.Question{w.question(net+"10", net+"1", 80, 81, 82), w.question(net+"11", net+"1", 80)}
-			if err := p.Ask(questions, false); err != nil {
+			if err := p.Ask(questions); err != nil {
 				t.Fatal(err)
 			}
 			slices.SortFunc(questions, func(a, b clientpath.Question) int { return a.IP.Compare(b.IP) })
@@ -170,8 +170,8 @@ func BenchmarkRound(b *testing.B) {
 	for b.Loop() {
 		world.Listeners = s.Listeners()
 		questions := m.Questions(world, true)
-		if err := p.Ask(questions, true); err != nil || len(questions) != 200 || questions[0].Answers[80] != clientpath.Open {
-			b.Fatal(err, questions[0])
+		if err := p.Ask(questions); err != nil || slices.ContainsFunc(questions, func(q clientpath.Question) bool { return q.Answers[80] != clientpath.Open }) {
+			b.Fatal(err, questions)
 		}
 		m.Answered(questions)
 		m.Suspects(world, time.Now())

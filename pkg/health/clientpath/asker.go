@@ -17,6 +17,8 @@ const (
 	// A port that has never answered is asked in the first eagerRounds, and then in one of idleRounds,
 	// because a firewall may log each packet that it drops.
 	eagerRounds, idleRounds = 5, 15
+	// With more than manyAddresses, what answers is asked in every other round, which halves the cost.
+	manyAddresses = 50
 )
 
 // Question asks an address of another node at [Neighbor] and at some TCP ports.
@@ -70,7 +72,9 @@ func (s *streak) note(a Answer, hasty bool) {
 
 // Questions returns what is to be asked now: everything that is due in a full round, and otherwise only what is new.
 func (m *Machine) Questions(w *World, full bool) (out []Question) {
-	m.round++
+	if m.round++; full {
+		m.resting = !m.resting && len(w.Addresses) > manyAddresses
+	}
 	index, witnesses := map[Target]int{}, map[Link][]netip.Addr{}
 	want := func(t Target, link Link, ports, expected []uint16, hasty bool) {
 		x := m.watches[t]
@@ -93,7 +97,7 @@ func (m *Machine) Questions(w *World, full bool) (out []Question) {
 			} else if full {
 				s.idle++
 			}
-			if s.asked && (!full || s.idle > eagerRounds && s.idle%idleRounds != 0) {
+			if s.asked && (!full || m.resting && s.last == Open || s.idle > eagerRounds && s.idle%idleRounds != 0) {
 				continue
 			}
 			i, known := index[t]

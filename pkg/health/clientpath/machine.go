@@ -21,6 +21,7 @@ type Machine struct {
 	states  map[string]*state
 	watches map[Target]*watch
 	round   int
+	resting bool
 }
 
 // state is what this node knows of an address.
