@@ -126,6 +126,9 @@ func (r ServerReport) Condition() string {
 	if r.Drained {
 		return string(r.State) + ", drained"
 	}
+	if r.Stalled {
+		return string(r.State) + ", stalled"
+	}
 	return string(r.State)
 }
 
