@@ -7,23 +7,31 @@ import (
 
 // NoPathAttribute is the transient node attribute that lists the addresses at which other nodes got no
 // answer from this one, as words RESOURCE:NODE,NODE. An address leaves for one of those nodes, and does not return.
+// A word that is only RESOURCE says that the node would not serve it, so that any other is preferred.
 const NoPathAttribute = "no-path"
 
 // The ids of the locations that come from it.
 const (
 	noPathID     = "clients got no answer there"
 	unverifiedID = "it is not known to serve the address"
+	worseID      = "it would not serve all ports of the address"
 )
 
 func (s *scheduler) noPathBans(n *node) (bans []softBan) {
 	for word := range strings.FieldsSeq(n.attrs[NoPathAttribute]) {
-		id, targets, _ := strings.Cut(word, ":")
+		id, targets, left := strings.Cut(word, ":")
 		r := s.rscByID[id]
 		if r == nil || !r.is(rManaged) || r.top().isClone() {
 			continue
 		}
 		active := slices.Contains(r.running, n)
 		if active && targets == "" {
+			continue
+		}
+		if !left {
+			if !s.pinned(r, n) {
+				bans = append(bans, softBan{resource: id, node: n.uname, id: worseID, yields: true})
+			}
 			continue
 		}
 		bans = append(bans, softBan{resource: id, node: n.uname, id: noPathID, evicts: active})
@@ -34,4 +42,11 @@ func (s *scheduler) noPathBans(n *node) (bans []softBan) {
 		}
 	}
 	return bans
+}
+
+// pinned reports whether a move, or a location as strong, sends a resource or one that is colocated with it to a node.
+func (s *scheduler) pinned(r *resource, n *node) bool {
+	return slices.ContainsFunc(s.locations, func(l *location) bool {
+		return l.scoreOn(n) >= Infinity && s.withColocated(map[*resource]bool{r.top(): true})[l.rsc.top()]
+	})
 }

@@ -140,6 +140,9 @@ func (p *pathWatch) step(d *Daemon, root *cib.Element, full bool) (spent time.Du
 		spent += time.Since(now)
 	}
 	if report := p.machine.Decide(w, reached, now); !reflect.DeepEqual(report, p.report) {
+		if report.Outdates(p.report) {
+			d.readiness.wake()
+		}
 		p.report = report
 		p.publish(d, clientpath.Attribute, report.Encode())
 		p.publish(d, pengine.NoPathAttribute, report.Leaving())

@@ -33,7 +33,8 @@ func (a *assessment) setups(obstacles map[string][]finding.Obstacle) {
 		i := slices.IndexFunc(list, func(s nodeSetup) bool {
 			return s.Active && slices.Contains(r.Nodes, s.node) && (len(r.Promoted) == 0 || slices.Contains(r.Promoted, s.node))
 		})
-		if i < 0 || r.State == Disabled {
+		// A node that has lost a port is no model for the others.
+		if i < 0 || r.State == Disabled || a.pathReports[list[i].node].Entries[r.ID].Closed() {
 			continue
 		}
 		// The nodes go on reporting until their next round.

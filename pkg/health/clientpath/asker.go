@@ -129,8 +129,12 @@ func (m *Machine) Questions(w *World, full bool) (out []Question) {
 		}
 		// The nodes' own addresses show which of them would do better, and when one is repaired.
 		for node, r := range w.Reports {
-			if e := r.entry(a); link.Own.Contains(e.Own) && (holder.Held != nil && len(holder.Held.Down) > 0 || e.Left != nil && e.Left.Proved) {
+			switch e := r.entry(a); {
+			case !link.Own.Contains(e.Own):
+			case holder.Held != nil && len(holder.Held.Down) > 0 || e.Left != nil && e.Left.Proved || e.Worse:
 				want(Target{node, e.Own}, link, e.Worked, e.Worked, true)
+			case a.Alone && len(e.Serves) > 0:
+				want(Target{node, e.Own}, link, e.Worked, nil, true)
 			}
 		}
 	}

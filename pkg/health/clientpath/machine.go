@@ -14,6 +14,8 @@ const (
 	confirm = Interval * 3 / 4
 	// startup is how long after a move a service may take to open its first port and still be expected there.
 	startup = time.Minute
+	// firstEphemeral begins the ports that the kernel hands out. Servers open and close those as they go, as for passive FTP.
+	firstEphemeral = 32768
 )
 
 // Machine is the state of one node. A step calls Questions, Answered, Suspects and Decide, in that order.
@@ -28,6 +30,8 @@ type Machine struct {
 type state struct {
 	Entry
 	tenure *tenure
+	// standby are the servers that this node had when it last copied Worked from a holder.
+	standby *Servers
 }
 
 // tenure is a time in which this node holds an address with the same servers.
@@ -63,7 +67,10 @@ func (m *Machine) Suspects(w *World, now time.Time) (out []netip.AddrPort) {
 		states[a.ID], s.Own = s, w.link(a).Own.Addr()
 		if s.Serves, s.Bound = w.ports(a, s.Own); a.Holder != w.Self {
 			if holder := w.Reports[a.Holder].entry(a); holder.Held != nil {
-				s.Worked = holder.Worked
+				// Just after a retry, the holder's report may still have the port that is to be forgotten.
+				if s.Worked = holder.Worked; !holder.Closed() {
+					s.standby = &a.Servers
+				}
 			}
 			s.tenure = nil
 			continue
@@ -82,14 +89,22 @@ func (m *Machine) Suspects(w *World, now time.Time) (out []netip.AddrPort) {
 func (s *state) hold(w *World, a Address, now time.Time) (failing []uint16) {
 	if s.tenure == nil || !s.tenure.servers.equal(a.Servers) {
 		s.tenure = &tenure{servers: a.Servers, since: now, worked: map[uint16]bool{}}
+		// A server that ran before the takeover has had its time to open all ports.
+		if s.standby != nil && s.standby.equal(a.Servers) && len(s.Serves) > 0 {
+			s.tenure.ports = sorted(append([]uint16{Neighbor}, s.Worked...))
+		}
+		s.standby = nil
 	}
 	t := s.tenure
-	// A service that closes one of its ports means it. One that has none left serves nobody, which only
-	// a database and a director report by themselves.
-	if _, directs := w.virtual[a.IP]; len(s.Serves) > 0 || a.Database != 0 || directs || t.ports == nil {
+	// A port that has worked is still asked after the service has closed it, which only a database and a director
+	// report by themselves. Meanwhile no new port is taken up: it may be a typing mistake, which no other node would serve.
+	kept := only(t.ports, func(port uint16) bool {
+		return port == Neighbor || slices.Contains(s.Worked, port) && (port < firstEphemeral || len(s.Serves) == 0 || slices.Contains(s.Serves, port))
+	})
+	if _, directs := w.virtual[a.IP]; a.Database != 0 || directs || !s.lacks(kept) {
 		t.ports = append([]uint16{Neighbor}, s.Serves...)
 	} else {
-		t.ports = only(t.ports, func(port uint16) bool { return port == Neighbor || slices.Contains(s.Worked, port) })
+		t.ports = kept
 	}
 	if len(t.ports) > 1 || now.Sub(t.since) > startup {
 		s.Worked = only(s.Worked, func(port uint16) bool { return slices.Contains(t.ports, port) })
@@ -113,6 +128,19 @@ func (s *state) hold(w *World, a Address, now time.Time) (failing []uint16) {
 		}
 	}
 	return failing
+}
+
+// lacks reports whether the node has no server for one of some ports.
+func (e Entry) lacks(ports []uint16) bool {
+	return slices.ContainsFunc(ports, func(port uint16) bool { return port != Neighbor && !slices.Contains(e.Serves, port) })
+}
+
+// Closed reports whether the node holds the address and no longer listens on a port that has worked.
+func (e Entry) Closed() bool { return e.Held != nil && e.lacks(e.Held.Ports) }
+
+// fixed returns the TCP ports that a configuration has chosen.
+func fixed(ports []uint16) []uint16 {
+	return only(ports, func(port uint16) bool { return port != Neighbor && port < firstEphemeral })
 }
 
 // only leaves the list as it is, because reports share it.
@@ -139,9 +167,27 @@ func (m *Machine) Decide(w *World, reached map[netip.AddrPort]bool, now time.Tim
 		default:
 			s.Left = &Left{Port: s.Left.Port, Why: s.Left.Why, Proved: s.Left.Proved}
 		}
+		s.Worse = a.Alone && s.tenure == nil && all.worse(w.Self, a)
 		r.Entries[a.ID] = s.Entry
 	}
 	return r
+}
+
+// worse reports whether a standby would fail at a port at which another node is known to serve.
+// A fault that all nodes share may be none, as with a firewall that admits only the floating address.
+func (rs Reports) worse(self string, a Address) bool {
+	e := rs[self].entry(a)
+	ports := fixed(e.Worked)
+	if rs.serves(self, a, ports) != no {
+		return false
+	}
+	for node := range rs {
+		// Some servers bind to an address only when it appears.
+		if (node != a.Holder || len(e.Serves) > 0) && rs.serves(node, a, ports) == yes {
+			return true
+		}
+	}
+	return false
 }
 
 func (s *state) verdict(w *World, a Address, reached map[netip.AddrPort]bool, now time.Time) *Held {
@@ -219,7 +265,19 @@ func (r Report) Leaving() string {
 	for id, e := range r.Entries {
 		if e.Left != nil {
 			words = append(words, id+":"+strings.Join(e.Left.To, ","))
+		} else if e.Worse {
+			words = append(words, id)
 		}
 	}
 	return strings.Join(sorted(words), " ")
+}
+
+// Outdates reports whether the node's ports, or the answers at them, have changed since an earlier report.
+func (r Report) Outdates(before Report) bool {
+	for id, e := range r.Entries {
+		if old, known := before.Entries[id]; known && (e.Worse != old.Worse || (e.Left == nil) != (old.Left == nil) || !slices.Equal(fixed(e.Serves), fixed(old.Serves))) {
+			return true
+		}
+	}
+	return false
 }

@@ -151,11 +151,27 @@ func TestVerdicts(t *testing.T) {
 		"nobody asks":                                    {2, func(_ *network, n1, n2 *node) { drop(n1); n2.old, n2.report = true, Report{} }, "n1"},
 		"the firewall now admits only clients":           {3, func(_ *network, n1, _ *node) { drop(n1); n1.clients = true }, "n1"},
 		"a short break":                                  {3, func(n *network, n1, _ *node) { drop(n1); n.run(2 * Interval); n1.drops = nil }, "n1"},
-		"one port is given up":                           {3, func(_ *network, n1, _ *node) { n1.ports = []uint16{443} }, "n1"},
-		"it listens nowhere":                             {3, func(_ *network, n1, _ *node) { n1.ports = nil }, "n1, n1 refused[80 443], n2"},
-		"a database restarts":                            {3, func(n *network, n1, _ *node) { n.address.Database = 80; n.run(time.Minute); n1.ports = nil }, "n1"},
-		"its check is removed":                           {3, func(n *network, n1, _ *node) { n.address.Processes, n1.ports = nil, nil }, "n1"},
-		"the cluster stops the server":                   {3, func(n *network, n1, _ *node) { n.address.Holder, n1.ports = "", nil }, "n1"},
+		"one port is closed":                             {3, func(_ *network, n1, _ *node) { n1.ports = []uint16{443} }, "n1, n1 refused[80], n2"},
+		"or mistyped":                                    {3, func(_ *network, n1, _ *node) { n1.ports = []uint16{88, 443} }, "n1, n1 refused[80], n2"},
+		"on every node":                                  {3, func(n *network, _, _ *node) { everywhere(n, func(x *node) { x.ports = []uint16{443} }) }, "n1, n1 refused[80]"},
+		"on purpose, node by node": {3, func(n *network, _, _ *node) {
+			everywhere(n, func(x *node) { x.ports = []uint16{88, 443}; n.run(time.Minute) })
+			everywhere(n, func(x *node) { x.machine.Forget("vip") })
+		}, "n1, n1 refused[80], n2, n2 refused[80], n3, n3 refused[80], n3, n1"},
+		"on the node that takes over": {2, func(n *network, n1, n2 *node) {
+			n2.ports, n1.old, n.address.Holder = []uint16{443}, true, "n2"
+			n1.report.Entries["vip"] = Entry{IP: vip, Left: &Left{}} // no failback
+			n1.report.Sights = map[netip.Addr]Sight{vip: {Node: "n2", Ports: map[uint16]Answer{Neighbor: Open, 80: Refused, 443: Open}}}
+		}, "n1, n2, n2 refused[80]"},
+		"a port for one transfer": {3, func(n *network, n1, _ *node) {
+			n1.ports = []uint16{80, 443, 40000}
+			n.run(time.Minute)
+			n1.ports = n1.ports[:2]
+		}, "n1"},
+		"it listens nowhere":           {3, func(_ *network, n1, _ *node) { n1.ports = nil }, "n1, n1 refused[80 443], n2"},
+		"a database restarts":          {3, func(n *network, n1, _ *node) { n.address.Database = 80; n.run(time.Minute); n1.ports = nil }, "n1"},
+		"its check is removed":         {3, func(n *network, n1, _ *node) { n.address.Processes, n1.ports = nil, nil }, "n1"},
+		"the cluster stops the server": {3, func(n *network, n1, _ *node) { n.address.Holder, n1.ports = "", nil }, "n1"},
 		"a slow start": {3, func(n *network, n1, _ *node) {
 			n.address.Holder, n1.ports = "", nil
 			n.run(Interval)
@@ -178,6 +194,35 @@ func TestVerdicts(t *testing.T) {
 		}
 		if n.asked[netip.AddrPortFrom(vip, 22)] > 0 {
 			t.Errorf("%s: sshd was asked", name)
+		}
+	}
+}
+
+func TestStandbyThatWouldNotServe(t *testing.T) {
+	for name, c := range map[string]struct {
+		size   int
+		change func(n1, n2, last *node)
+		want   string
+	}{
+		"its firewall":                 {3, func(_, n2, _ *node) { n2.drops = []uint16{80} }, "vip"},
+		"in a pair":                    {2, func(_, n2, _ *node) { n2.drops = []uint16{80} }, "vip"},
+		"a port less":                  {3, func(_, n2, _ *node) { n2.ports = []uint16{443} }, "vip"},
+		"no port":                      {3, func(_, n2, _ *node) { n2.ports = nil }, "vip"},
+		"only the holder listens":      {3, func(_, n2, n3 *node) { n2.ports, n3.ports = nil, nil }, ""},
+		"the holder has a random port": {3, func(n1, _, _ *node) { n1.ports = []uint16{80, 443, 40000} }, ""},
+		"no node is better":            {2, func(n1, n2, _ *node) { n1.drops, n2.drops = []uint16{80}, []uint16{80} }, ""},
+	} {
+		n := newNetwork(c.size)
+		n2 := n.nodes[1]
+		n.run(10 * time.Second)
+		c.change(n.nodes[0], n2, n.nodes[c.size-1])
+		if n.run(time.Minute); n2.report.Leaving() != c.want {
+			t.Errorf("%s: %q, want %q", name, n2.report.Leaving(), c.want)
+		}
+		before := n2.report
+		n2.drops, n2.ports = nil, []uint16{80, 443}
+		if n.run(2 * Interval); n2.report.Leaving() != "" || c.want != "" && !n2.report.Outdates(before) || n2.report.Outdates(n2.report) {
+			t.Errorf("%s: after the repair: %+v", name, n2.report)
 		}
 	}
 }

@@ -52,6 +52,8 @@ type Entry struct {
 	Worked []uint16 `json:"worked,omitempty"`
 	Held   *Held    `json:"held,omitempty"`
 	Left   *Left    `json:"left,omitempty"`
+	// Worse: it is a standby that would not serve all of Worked, while another node would.
+	Worse bool `json:"worse,omitempty"`
 }
 
 // Held is the part of the node that has the address.

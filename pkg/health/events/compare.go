@@ -126,7 +126,9 @@ func nodeChanges(was, is *summary) (modes, attributes []string) {
 			switch value := n.attrs[name]; {
 			case value == old.attrs[name], strings.HasPrefix(name, "#"):
 			case name == pengine.NoPathAttribute:
-				attributes = append(attributes, "other nodes got no answer from "+n.name+" at a floating address")
+				if strings.Contains(value, ":") { // the other words move nothing
+					attributes = append(attributes, "other nodes got no answer from "+n.name+" at a floating address")
+				}
 			case name == "shutdown":
 				attributes = append(attributes, n.name+" is shutting down")
 			default:
