@@ -51,24 +51,30 @@ func (a *assessment) paths() {
 			continue
 		}
 		e := a.pathReports[r.Nodes[0]].Entries[r.ID]
-		h := e.Held
-		if r.Path = (&Path{State: NotVerified}); h == nil || len(h.Ports) == 0 {
-			continue
-		}
-		r.Path.Ports = h.Ports[1:]
-		switch {
-		case len(h.Down) > 0:
-			switch r.Path.State = PathDown; h.Why {
-			case clientpath.Absent:
-				a.Findings.Add(finding.PathAbsent, r.ID, r.Nodes[0], r.Address)
-			case clientpath.Refused:
-				a.Findings.Add(finding.PathRefused, r.ID, r.Nodes[0], r.Address, portList(h.Down))
-			default:
-				a.Findings.Add(finding.PathSilent, r.ID, r.Nodes[0], r.Address, portList(h.Down))
+		r.Path = &Path{State: NotVerified}
+		if h := e.Held; h != nil && len(h.Ports) > 0 {
+			if r.Path.Ports = h.Ports[1:]; len(h.Down) > 0 {
+				a.pathDown(r, r.Nodes[0], h.Why, h.Down)
+			} else if slices.Equal(h.Ports, e.Worked) {
+				r.Path.State = Verified
 			}
-		case slices.Equal(h.Ports, e.Worked):
-			r.Path.State = Verified
 		}
+		for _, node := range slices.Sorted(maps.Keys(a.pathReports)) {
+			if left := a.pathReports[node].Entries[r.ID].Left; left != nil && left.Lasts && r.Path.State != PathDown {
+				a.pathDown(r, node, left.Why, []uint16{left.Port})
+			}
+		}
+	}
+}
+
+func (a *assessment) pathDown(r *Resource, node string, why clientpath.Answer, ports []uint16) {
+	switch r.Path.State = PathDown; why {
+	case clientpath.Absent:
+		a.Findings.Add(finding.PathAbsent, r.ID, node, r.Address)
+	case clientpath.Refused:
+		a.Findings.Add(finding.PathRefused, r.ID, node, r.Address, portList(ports))
+	default:
+		a.Findings.Add(finding.PathSilent, r.ID, node, r.Address, portList(ports))
 	}
 }
 

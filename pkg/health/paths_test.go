@@ -23,16 +23,17 @@ func TestPathsInTheStatus(t *testing.T) {
 		unheard, differs bool
 		want             string
 	}{
-		"well":              {holder: well, want: "verified"},
-		"an older holder":   {want: "not-verified"},
-		"never answered":    {holder: entry{Worked: ports[:1], Held: &held{Ports: ports, Unverified: ports[1:]}}, want: "not-verified unproved"},
-		"down":              {holder: entry{Worked: ports, Held: &held{Ports: ports, Down: ports[1:], Why: clientpath.Silent}}, want: "down no-path/no-answer"},
-		"b lacks a port":    {holder: entry{Serves: ports[1:], Worked: ports, Held: &held{Ports: ports}}, differs: true, want: "verified unfit/wrong-port"},
-		"a has lost it too": {holder: entry{Worked: ports, Held: &held{Ports: ports, Down: ports[1:], Why: clientpath.Refused}}, differs: true, want: "down no-path/refused"},
-		"an old verdict":    {holder: well, standby: entry{Held: &held{Ports: ports, Down: ports[1:]}}, want: "verified"},
-		"it has left b":     {holder: well, standby: entry{Left: &clientpath.Left{Port: 80, Why: clientpath.Silent, Proved: true}}, want: "verified unfit/port-blocked"},
-		"without a proof":   {holder: well, standby: entry{Left: &clientpath.Left{Port: 80, Why: clientpath.Silent}}, want: "verified no-path/moved-away"},
-		"b is cut off":      {holder: well, unheard: true, want: "verified unfit/no-network"},
+		"well":                   {holder: well, want: "verified"},
+		"an older holder":        {want: "not-verified"},
+		"never answered":         {holder: entry{Worked: ports[:1], Held: &held{Ports: ports, Unverified: ports[1:]}}, want: "not-verified unproved"},
+		"down":                   {holder: entry{Worked: ports, Held: &held{Ports: ports, Down: ports[1:], Why: clientpath.Silent}}, want: "down no-path/no-answer"},
+		"b lacks a port":         {holder: entry{Serves: ports[1:], Worked: ports, Held: &held{Ports: ports}}, differs: true, want: "verified unfit/wrong-port"},
+		"a has lost it too":      {holder: entry{Worked: ports, Held: &held{Ports: ports, Down: ports[1:], Why: clientpath.Refused}}, differs: true, want: "down no-path/refused"},
+		"an old verdict":         {holder: well, standby: entry{Held: &held{Ports: ports, Down: ports[1:]}}, want: "verified"},
+		"it has left b":          {holder: well, standby: entry{Left: &clientpath.Left{Port: 80, Why: clientpath.Silent, Proved: true}}, want: "verified unfit/port-blocked"},
+		"a has not answered yet": {holder: well, standby: entry{Left: &clientpath.Left{Port: 80, Why: clientpath.Silent, Proved: true, Lasts: true}}, want: "down no-path/no-answer unfit/port-blocked"},
+		"without a proof":        {holder: well, standby: entry{Left: &clientpath.Left{Port: 80, Why: clientpath.Silent}}, want: "verified no-path/moved-away"},
+		"b is cut off":           {holder: well, unheard: true, want: "verified unfit/no-network"},
 	} {
 		in := scene{resources: `<primitive id="vip" class="ocf" provider="heartbeat" type="IPaddr2">` + set("instance_attributes", "p", "ip", ip.String()) + `</primitive>`,
 			constraints: location("l", "vip", "a", "100") + location("m", "vip", "c", "50")}.input(t)

@@ -14,6 +14,8 @@ const (
 	confirm = Interval * 3 / 4
 	// startup is how long after a move a service may take to open its first port and still be expected there.
 	startup = time.Minute
+	// handover is how long after a move the next holder takes to reach a verdict of its own.
+	handover = 7 * Interval
 	// firstEphemeral begins the ports that the kernel hands out. Servers open and close those as they go, as for passive FTP.
 	firstEphemeral = 32768
 )
@@ -30,6 +32,7 @@ type Machine struct {
 type state struct {
 	Entry
 	tenure *tenure
+	held   time.Time // when it last had the address
 	// standby are the servers that this node had when it last copied Worked from a holder.
 	standby *Servers
 }
@@ -159,15 +162,18 @@ func (m *Machine) Decide(w *World, reached map[netip.AddrPort]bool, now time.Tim
 		s.Held, r.Entries[a.ID] = nil, s.Entry
 		switch {
 		case s.tenure != nil:
-			s.Held = s.verdict(w, a, reached, now)
+			s.Held, s.held = s.verdict(w, a, reached, now), now
 			s.Left = s.leave(w.Self, a, all, now)
 		case s.Left == nil || a.Holder == "":
 		case !a.Alone, !slices.Contains(s.Worked, s.Left.Port), s.Left.Proved && all.serves(w.Self, a, s.Worked) == yes:
 			s.Left = nil
 		default:
-			s.Left = &Left{Port: s.Left.Port, Why: s.Left.Why, Proved: s.Left.Proved}
+			s.Left = &Left{Port: s.Left.Port, Why: s.Left.Why, Proved: s.Left.Proved, Lasts: s.Left.Lasts}
 		}
-		s.Worse = a.Alone && s.tenure == nil && all.worse(w.Self, a)
+		if l := s.Left; l != nil && l.Lasts && s.tenure == nil && (now.Sub(s.held) > handover || all.answer(a.Holder, a.IP, l.Port) == Open) {
+			s.Left = &Left{Port: l.Port, Why: l.Why, Proved: l.Proved, To: l.To}
+		}
+		s.Worse = a.Alone && s.tenure == nil && all.worse(w.Self, a) && !w.unidentified(s.Entry)
 		r.Entries[a.ID] = s.Entry
 	}
 	return r
@@ -220,7 +226,7 @@ func (s *state) leave(self string, a Address, all Reports, now time.Time) *Left 
 	if own == unknown || own == yes && !s.tenure.worked[port] || now.Sub(s.tenure.failing[port]) < 2*confirm {
 		return nil
 	}
-	left := &Left{Port: port, Why: s.Held.Why, Proved: own == no}
+	left := &Left{Port: port, Why: s.Held.Why, Proved: own == no, Lasts: port != Neighbor} // a node that is cut off would not hear the next holder
 	for _, node := range slices.Sorted(maps.Keys(all)) {
 		e, fit := all[node].entry(a), all.serves(node, a, needed)
 		// A holder that is cut off cannot ask its only peer, but that one hears the witness.

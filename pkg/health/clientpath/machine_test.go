@@ -24,6 +24,8 @@ type node struct {
 	cutOff  bool
 	// clients get through its firewall.
 	clients bool
+	// restarted: the process behind its sockets is not known yet.
+	restarted bool
 	// old: it runs a version without probes.
 	old bool
 }
@@ -77,6 +79,9 @@ func (n *network) step(x *node) {
 		Listeners: []Listener{{At: netip.MustParseAddrPort("0.0.0.0:22"), Owners: []Process{{PID: 2, Name: "sshd"}}}}}
 	for _, port := range x.ports {
 		w.Listeners = append(w.Listeners, Listener{At: netip.AddrPortFrom(netip.IPv4Unspecified(), port), Owners: []Process{{PID: 3, Name: "haproxy"}}})
+		if x.restarted {
+			w.Listeners[len(w.Listeners)-1].Owners = nil
+		}
 	}
 	for _, other := range n.nodes {
 		if other != x {
@@ -224,6 +229,39 @@ func TestStandbyThatWouldNotServe(t *testing.T) {
 		if n.run(2 * Interval); n2.report.Leaving() != "" || c.want != "" && !n2.report.Outdates(before) || n2.report.Outdates(n2.report) {
 			t.Errorf("%s: after the repair: %+v", name, n2.report)
 		}
+	}
+}
+
+func TestOutageLastsUntilTheNextHolderAnswers(t *testing.T) {
+	for _, helps := range []bool{true, false} {
+		n := newNetwork(3)
+		n1, n2 := n.nodes[0], n.nodes[1]
+		n.run(10 * time.Second)
+		if n1.drops, n1.onlyVIP = []uint16{80}, true; !helps {
+			n2.drops, n2.onlyVIP = n1.drops, true
+		}
+		for i := 0; i < 30 && n.address.Holder == "n1"; i++ {
+			n.run(Interval)
+		}
+		n.run(2 * Interval)
+		for range 30 {
+			if down := n1.report.Entries["vip"].Left.Lasts || n2.report.Entries["vip"].Held.Down != nil; down == helps {
+				t.Fatalf("the move helps: %v, but down: %v", helps, down)
+			}
+			n.run(Interval)
+		}
+		if n1.report.Entries["vip"].Left.Lasts {
+			t.Error("the former holder still reports the outage")
+		}
+	}
+}
+
+func TestRestartedServerIsNoWorse(t *testing.T) {
+	n := newNetwork(3)
+	n.run(10 * time.Second)
+	n.nodes[1].restarted = true
+	if n.run(time.Minute); n.nodes[1].report.Leaving() != "" {
+		t.Errorf("%+v", n.nodes[1].report)
 	}
 }
 

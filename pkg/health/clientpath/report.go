@@ -75,6 +75,8 @@ type Left struct {
 	Why  Answer `json:"why"`
 	// Proved: the node's own address has failed too, and so will show the repair.
 	Proved bool `json:"proved,omitempty"`
+	// Lasts: the next holder has not answered at Port yet, so the outage is not known to be over.
+	Lasts bool `json:"lasts,omitempty"`
 	// To are the nodes that are known to serve, until one has the address.
 	To []string `json:"to,omitempty"`
 }

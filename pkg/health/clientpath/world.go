@@ -132,6 +132,13 @@ func (s Servers) runs(p Process) bool {
 	return false
 }
 
+// unidentified reports whether a port that seems to be missing has a socket whose process is not known yet.
+func (w *World) unidentified(e Entry) bool {
+	return slices.ContainsFunc(w.Listeners, func(l Listener) bool {
+		return l.Owners == nil && slices.Contains(e.Worked, l.At.Port()) && !slices.Contains(e.Serves, l.At.Port())
+	})
+}
+
 // ports returns those at which this node serves an address, and whether any is closed at its own address.
 // A socket that answers at every address, like that of sshd, counts only if the address has a reason to need it.
 func (w *World) ports(a Address, own netip.Addr) (ports []uint16, bound bool) {

@@ -124,11 +124,9 @@ func nodeChanges(was, is *summary) (modes, attributes []string) {
 		}
 		for _, name := range slices.Sorted(maps.Keys(n.attrs)) {
 			switch value := n.attrs[name]; {
-			case value == old.attrs[name], strings.HasPrefix(name, "#"):
+			case value == old.attrs[name], strings.HasPrefix(name, "#"), onlyAvoids(name, value):
 			case name == pengine.NoPathAttribute:
-				if strings.Contains(value, ":") { // the other words move nothing
-					attributes = append(attributes, "other nodes got no answer from "+n.name+" at a floating address")
-				}
+				attributes = append(attributes, "other nodes got no answer from "+n.name+" at a floating address")
 			case name == "shutdown":
 				attributes = append(attributes, n.name+" is shutting down")
 			default:

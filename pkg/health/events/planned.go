@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/config/plan"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/health"
 )
@@ -24,9 +26,14 @@ func failed(before, after *Snapshot) bool {
 		return true
 	}
 	edited := cib.VersionOf(after.Root).Configuration() != cib.VersionOf(before.Root).Configuration()
+	// A leader that fails leaves a time without one. If another node leads at once, that was a switchover.
+	handedOver := func(attribute string) bool {
+		return slices.ContainsFunc(plan.Follows(after.Root), func(f plan.Follow) bool { return f.Check == attribute }) &&
+			slices.ContainsFunc(is.online, func(n nodeSummary) bool { return n.attrs[attribute] == "ok" })
+	}
 	for old, now := range pairs(was, is) {
 		left := slices.Concat(without(old.Nodes, now.Nodes), without(old.Promoted, now.Promoted))
-		if len(old.Unreleased) > len(now.Unreleased) || !edited && slices.ContainsFunc(left, func(node string) bool { return evicts(after.Root, was.node(node), is.node(node)) }) {
+		if len(old.Unreleased) > len(now.Unreleased) || !edited && slices.ContainsFunc(left, func(node string) bool { return evicts(after.Root, was.node(node), is.node(node), handedOver) }) {
 			return true
 		}
 	}
@@ -35,16 +42,21 @@ func failed(before, after *Snapshot) bool {
 
 // evicts reports whether a check has changed its verdict on a node that a resource has left. One that passes
 // again on another node only brings the resource back there.
-func evicts(root *cib.Element, was, is *nodeSummary) bool {
+func evicts(root *cib.Element, was, is *nodeSummary, handedOver func(attribute string) bool) bool {
 	if was == nil || is == nil || is.state != health.Online || is.attrs["shutdown"] != "" {
 		return false
 	}
 	for name, value := range is.attrs {
-		if value != was.attrs[name] && value != "ok" && !strings.HasPrefix(name, "#") && !ofDatabase(root, name) {
+		if value != was.attrs[name] && value != "ok" && !strings.HasPrefix(name, "#") && !ofDatabase(root, name) && !onlyAvoids(name, value) && !handedOver(name) {
 			return true
 		}
 	}
 	return false
+}
+
+// onlyAvoids reports whether an attribute keeps addresses from a node, and takes none away.
+func onlyAvoids(name, value string) bool {
+	return name == pengine.NoPathAttribute && !strings.Contains(value, ":")
 }
 
 // tookOver reports whether a resource, or its promoted role, has gone from a node that is lost to another.

@@ -8,7 +8,9 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/config/plan"
 	"github.com/quorate/quorate/pkg/finding"
+	"github.com/quorate/quorate/pkg/health"
 )
 
 func edited(t *testing.T, s Snapshot, replace ...string) Snapshot {
@@ -61,6 +63,8 @@ func TestPlannedIncidents(t *testing.T) {
 		"a crash":                        {without(10 * time.Second), false, "a stopped answering (10.0 s without an owner)"},
 		"a check fails":                  {attribute("a", "proxy", "failed"), false, "proxy of a"},
 		"a check passes again elsewhere": {attribute("b", "pingd", "1000"), true, "pingd of b"},
+		"a failback from a worse node":   {attribute("a", "no-path", "vip"), true, "re-evaluated"},
+		"an address is given up":         {attribute("a", "no-path", "vip:b"), false, "no answer from a"},
 		"a failure":                      {edited(t, moved, `rc-code="0"`, `rc-code="1"`), false, "failed on b"},
 		"a restart in place":             {restarted(cluster(t, 1, "a", "a", "b")), true, "the daemon on b restarted"},
 		"a daemon has crashed":           {restarted(cluster(t, 100, "a", "a", "b")), false, "the daemon on b restarted"},
@@ -72,6 +76,24 @@ func TestPlannedIncidents(t *testing.T) {
 		tracker.Rest(start)
 		if got := incident(tracker, c.Snapshot); len(got) != 1 || got[0].Planned != c.planned || !strings.Contains(got[0].String(), c.says) {
 			t.Errorf("%s: want planned: %v, and %q: %#v", name, c.planned, c.says, got)
+		}
+	}
+}
+
+func TestSwitchoverOfAFollowedLeaderIsPlanned(t *testing.T) {
+	for other, want := range map[string]bool{"ok": false, "failed": true} {
+		root, err := cib.ParseText(`<cib><configuration><resources><clone id="c"><primitive id="leads" type="Track"><meta_attributes id="m">
+<nvpair id="f" name="`+plan.FollowMeta+`" value="true"/><nvpair id="t" name="`+plan.CheckMeta+`" value="tcp port=1"/></meta_attributes></primitive></clone></resources>
+<constraints><rsc_location id="l" rsc="vip"><rule id="r" score="-INFINITY"><expression id="e" attribute="leads" operation="ne" value="ok"/></rule></rsc_location></constraints></configuration></cib>`, "test")
+		if err != nil {
+			t.Fatal(err)
+		}
+		at := func(owner, a, b string) *Snapshot {
+			return &Snapshot{Root: root, View: cluster(t, 1, "a", "a", "b").View, summary: &summary{resources: []health.Resource{{ID: "vip", Nodes: []string{owner}}},
+				online: []nodeSummary{{name: "a", state: health.Online, attrs: map[string]string{"leads": a}}, {name: "b", state: health.Online, attrs: map[string]string{"leads": b}}}}}
+		}
+		if got := failed(at("a", "ok", "failed"), at("b", "failed", other)); got != want {
+			t.Errorf("the other node's check is %s: failed is %v", other, got)
 		}
 	}
 }
