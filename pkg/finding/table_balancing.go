@@ -4,7 +4,7 @@ const balancing section = "Load balancing"
 
 // What the directors report.
 var (
-	balancingFault = balancing.declare(Kind{code: "load-balancing", subject: "service", remedy: "crm_mon -1 shows each real server as each director sees it"})
+	balancingFault = balancing.declare(Kind{code: "load-balancing", subject: "service", remedy: "quorate lvs status shows each real server"})
 
 	NoRealServer = balancingFault.variant(Kind{cause: "no-real-server", level: Down, meaning: "clients of a virtual service reach no real server",
 		args: "service", text: "$service: NO REAL SERVER is in service"})
