@@ -30,6 +30,8 @@ type Machine struct {
 
 // state is what this node knows of an address.
 type state struct {
+	// worseSince is when this standby was first seen to serve less than another node.
+	worseSince time.Time
 	Entry
 	tenure *tenure
 	held   time.Time // when it last had the address
@@ -173,11 +175,20 @@ func (m *Machine) Decide(w *World, reached map[netip.AddrPort]bool, now time.Tim
 		if l := s.Left; l != nil && l.Lasts && s.tenure == nil && (now.Sub(s.held) > handover || all.answer(a.Holder, a.IP, l.Port) == Open) {
 			s.Left = &Left{Port: l.Port, Why: l.Why, Proved: l.Proved, To: l.To}
 		}
-		s.Worse = a.Alone && s.tenure == nil && all.worse(w.Self, a) && !w.unidentified(s.Entry)
+		worse := a.Alone && s.tenure == nil && all.worse(w.Self, a) && !w.unidentified(s.Entry)
+		if !worse {
+			s.worseSince = time.Time{}
+		} else if s.worseSince.IsZero() {
+			s.worseSince = now
+		}
+		s.Worse = worse && (s.Worse || now.Sub(s.worseSince) >= lag)
 		r.Entries[a.ID] = s.Entry
 	}
 	return r
 }
+
+// lag is how much later than another a node may see the same change, such as a real server's return.
+const lag = 2 * time.Second
 
 // worse reports whether a standby would fail at a port at which another node is known to serve.
 // A fault that all nodes share may be none, as with a firewall that admits only the floating address.

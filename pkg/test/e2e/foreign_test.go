@@ -76,7 +76,7 @@ func TestForeignNodes(t *testing.T) {
 		for _, name := range two {
 			c.logged(name, sentence)
 			c.says(name, []string{"crm_mon", "-1"}, "Problems", sentence)
-			if n := len(matching(c.log(name), sentence)); n != 1 {
+			if n := len(matching(c.log(name), "WARN: "+sentence)); n != 1 {
 				t.Errorf("%s says it %d times", name, n)
 			}
 		}
