@@ -69,6 +69,12 @@ func (g Group) Empty() bool {
 	return !populated
 }
 
+// Frozen reports whether the group is frozen, as by systemctl freeze.
+func (g Group) Frozen() bool {
+	events, _ := os.ReadFile(g.file("cgroup.events")) // a group that is gone is not
+	return bytes.Contains(events, []byte("frozen 1"))
+}
+
 func saysEmpty(events []byte) bool { return bytes.Contains(events, []byte("populated 0")) }
 
 // AwaitEmpty returns nil when the group has no process any more. It holds no thread meanwhile.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"net/netip"
 	"reflect"
 	"slices"
 	"sync"
@@ -14,6 +15,7 @@ import (
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/daemon/pathprobe"
 	"github.com/quorate/quorate/pkg/health/clientpath"
+	"github.com/quorate/quorate/pkg/sys/cputime"
 )
 
 const (
@@ -101,11 +103,10 @@ func (p *pathWatch) run(ctx context.Context, d *Daemon, changed func()) {
 	}
 }
 
-// step returns the time that it has spent on work that grows with the cluster or the load.
+// step returns the processor time that it has spent on work that grows with the cluster or the load.
 func (p *pathWatch) step(d *Daemon, root *cib.Element, full bool) (spent time.Duration) {
 	w, began, before := &p.world, time.Now(), p.world.Addresses
-	err := compute(root, func() error { w.Read(root); return nil })
-	if spent = time.Since(began); err != nil {
+	if compute(root, func() error { spent = cputime.Of(func() { w.Read(root) }); return nil }) != nil {
 		w.Addresses = nil
 	}
 	p.mu.Lock()
@@ -118,7 +119,7 @@ func (p *pathWatch) step(d *Daemon, root *cib.Element, full bool) (spent time.Du
 		if time.Since(p.linksAt) > linksMaxAge || !slices.EqualFunc(before, w.Addresses, func(a, b clientpath.Address) bool { return a.IP == b.IP }) {
 			w.Links, p.linksAt = pathprobe.Links(w.Addresses), began
 		}
-		w.Listeners = p.sockets.Listeners()
+		w.Listeners, w.Stopped = p.sockets.Listeners(), p.sockets.Stopped
 	}
 	questions := p.machine.Questions(w, full)
 	if err := p.prober.Ask(questions); err != nil && err.Error() != p.complaint {
@@ -135,10 +136,8 @@ func (p *pathWatch) step(d *Daemon, root *cib.Element, full bool) (spent time.Du
 	}
 	now := time.Now()
 	suspects := p.machine.Suspects(w, now)
-	reached := p.sockets.Reached(suspects, w.Links)
-	if len(suspects) > 0 {
-		spent += time.Since(now)
-	}
+	var reached map[netip.AddrPort]bool
+	spent += cputime.Of(func() { reached = p.sockets.Reached(suspects, w.Links) })
 	if report := p.machine.Decide(w, reached, now); !reflect.DeepEqual(report, p.report) {
 		if report.Outdates(p.report) {
 			d.readiness.wake()
@@ -162,7 +161,7 @@ func (p *pathWatch) noteVerdicts() bool {
 	var down []string
 	for _, r := range append(slices.Collect(maps.Values(p.world.Reports)), p.report) {
 		for id, e := range r.Entries {
-			if e.Left != nil || e.Held != nil && len(e.Held.Down) > 0 {
+			if e.Left != nil || e.Hung.Ports != nil || e.Held != nil && len(e.Held.Down) > 0 {
 				down = append(down, id)
 			}
 		}

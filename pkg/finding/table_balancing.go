@@ -13,7 +13,7 @@ var (
 		args: "service server nodes why", object: "server", text: "$service: real server $server is down as seen from $nodes: $why"})
 	RealServerStalls = balancingFault.variant(Kind{cause: "real-server-stalls", level: Down, meaning: "a real server passes its check, but the connections that it is given hang",
 		args: "service server", object: "server", text: "$service: real server $server passes its check, but completes no connection of a client",
-		remedy: "check its route to the clients, its firewall and, with direct routing, its virtual address; until then: quorate lvs drain $service $server"})
+		remedy: "check its route to the clients (with NAT, through the director), its firewall and the director's and, with direct routing, its virtual address; until then: quorate lvs drain $service $server"})
 	DirectorFault = balancingFault.variant(Kind{cause: "director", level: Degraded, meaning: "a director has a fault, cannot forward, or is unfit for an address",
 		args: "node fault", text: "director $node: $fault"})
 	DirectorUnfit = DirectorFault.variant(Kind{args: "service node why", text: "$service: $node is unfit for the address: $why"})

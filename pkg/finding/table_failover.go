@@ -60,6 +60,7 @@ var (
 	NoNetwork      = hindrance.cause(Kind{cause: "no-network", traits: public, meaning: "an interface, address or route is missing or down"})
 	CannotMount    = hindrance.cause(Kind{cause: "cannot-mount", traits: public, meaning: "the device, type, options or mount point of a file system are unusable"})
 	PortTaken      = hindrance.cause(Kind{cause: "port-taken", traits: public, meaning: "another process listens on the service's port"})
+	ServerStopped  = hindrance.cause(Kind{cause: "server-stopped", traits: public, meaning: "the process that would serve an address is stopped by a signal, or frozen"})
 	WrongPort      = hindrance.cause(Kind{cause: "wrong-port", traits: public | refutable, meaning: "the service would not listen where its monitor or its clients ask"})
 
 	FileMissing        = hindrance.cause(Kind{cause: "file-missing", summary: "a file or directory is missing"})

@@ -16,6 +16,8 @@ var (
 		remedy: "check where the service listens, and the firewall on $node; if the port was closed on purpose: " + forget})
 	PathAbsent = noPath.variant(Kind{cause: "address-unheard", level: Down, meaning: "the address no longer answers ARP or neighbor discovery",
 		args: "resource node address", text: "$resource on $node is cut off: other nodes get no answer when they ask who has $address", remedy: "check the switch port, the VLAN and the interface of $node"})
+	PathHangs = noPath.variant(Kind{cause: "server-stopped", level: Down, meaning: "the process that listens there is stopped by a signal, or frozen",
+		args: "resource node address ports why fix", text: "$resource on $node gives no answer at $address port $ports: $why", remedy: "$fix"})
 	PathLeft = noPath.variant(Kind{cause: "moved-away", level: Warning, meaning: "an address has left a node for that reason, and no probe can show a repair",
 		args: "resource node fault", object: "node", text: "$resource avoids $node, because $fault there", remedy: "remove the cause, then run: " + forget})
 )

@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health/clientpath"
+	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
 // PathState is what other nodes find when they ask a floating address.
@@ -71,11 +72,22 @@ func (a *assessment) pathDown(r *Resource, node string, why clientpath.Answer, p
 	switch r.Path.State = PathDown; why {
 	case clientpath.Absent:
 		a.Findings.Add(finding.PathAbsent, r.ID, node, r.Address)
+	case clientpath.Hangs:
+		text, remedy := hungServer(node, a.pathReports[node].Entries[r.ID].Hung)
+		a.Findings.Add(finding.PathHangs, r.ID, node, r.Address, portList(ports), text, remedy)
 	case clientpath.Refused:
 		a.Findings.Add(finding.PathRefused, r.ID, node, r.Address, portList(ports))
 	default:
 		a.Findings.Add(finding.PathSilent, r.ID, node, r.Address, portList(ports))
 	}
+}
+
+func hungServer(node string, h clientpath.Hung) (text, remedy string) {
+	if h.Ports == nil {
+		return "its server was stopped or frozen", "wait until other nodes get an answer"
+	}
+	return fmt.Sprintf("its process %d (%s) is stopped or frozen, and does no work", h.PID, plain.Line(h.Name)),
+		fmt.Sprintf("on %s: kill -CONT %d, or thaw or restart its service", node, h.PID)
 }
 
 // unverifiedPaths adds to what is unproved the ports that have never answered.
@@ -94,7 +106,7 @@ func (a *assessment) unverifiedPaths() {
 	}
 }
 
-// pathObstacles adds the standbys that an address has left, and those that do not hear it.
+// pathObstacles adds the standbys that an address has left, those whose server hangs, and those that do not hear it.
 func (a *assessment) pathObstacles(obstacles map[string][]finding.Obstacle) {
 	for _, node := range slices.Sorted(maps.Keys(a.pathReports)) {
 		report := a.pathReports[node]
@@ -106,6 +118,9 @@ func (a *assessment) pathObstacles(obstacles map[string][]finding.Obstacle) {
 			ip, _ := netip.ParseAddr(r.Address)
 			o := finding.Obstacle{Resource: r.ID, Cause: finding.NoNetwork, Starts: true, Remedy: "check its switch port, VLAN and interface"}
 			switch left, sight := report.Entries[r.ID].Left, report.Sights[ip]; {
+			case report.Entries[r.ID].Hung.Ports != nil || left != nil && left.Why == clientpath.Hangs:
+				o.Cause = finding.ServerStopped
+				o.Text, o.Remedy = hungServer(node, report.Entries[r.ID].Hung)
 			case left != nil:
 				o.Text = "other nodes got no answer to ARP or neighbor discovery"
 				if left.Why == clientpath.Silent {

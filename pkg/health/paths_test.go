@@ -17,6 +17,7 @@ func TestPathsInTheStatus(t *testing.T) {
 		held  = clientpath.Held
 	)
 	ip, ports := netip.MustParseAddr("192.0.2.10"), []uint16{0, 80}
+	hung := clientpath.Hung{Ports: ports[1:], PID: 7, Name: "haproxy"}
 	well := entry{Worked: ports, Held: &held{Ports: ports}}
 	for name, c := range map[string]struct {
 		holder, standby  entry
@@ -33,6 +34,8 @@ func TestPathsInTheStatus(t *testing.T) {
 		"it has left b":          {holder: well, standby: entry{Left: &clientpath.Left{Port: 80, Why: clientpath.Silent, Proved: true}}, want: "verified unfit/port-blocked"},
 		"a has not answered yet": {holder: well, standby: entry{Left: &clientpath.Left{Port: 80, Why: clientpath.Silent, Proved: true, Lasts: true}}, want: "down no-path/no-answer unfit/port-blocked"},
 		"without a proof":        {holder: well, standby: entry{Left: &clientpath.Left{Port: 80, Why: clientpath.Silent}}, want: "verified no-path/moved-away"},
+		"a's server is stopped":  {holder: entry{Hung: hung, Worked: ports, Held: &held{Ports: ports, Down: ports[1:], Why: clientpath.Hangs}}, want: "down no-path/server-stopped"},
+		"b's is":                 {holder: well, standby: entry{Hung: hung}, want: "verified unfit/server-stopped"},
 		"b is cut off":           {holder: well, unheard: true, want: "verified unfit/no-network"},
 	} {
 		in := scene{resources: `<primitive id="vip" class="ocf" provider="heartbeat" type="IPaddr2">` + set("instance_attributes", "p", "ip", ip.String()) + `</primitive>`,

@@ -15,6 +15,7 @@ import (
 
 	"github.com/quorate/quorate/lrm/cgroup"
 	"github.com/quorate/quorate/pkg/health/clientpath"
+	"github.com/quorate/quorate/pkg/sys/cputime"
 	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
@@ -99,14 +100,22 @@ func eachSocket(states uint32, visit func(socket)) {
 // Sockets follows the TCP sockets of this node. The zero value is ready.
 type Sockets struct {
 	owners map[netip.AddrPort][]clientpath.Process
+	// sockets has one listening socket of each owner. stale: one has closed it or ended, as in a reload.
+	sockets map[int]descriptor
+	stale   bool
+	// stopped is what has been found since the last list.
+	stopped map[int]bool
 	// nextSearch keeps the searches through all processes to a five-hundredth of the time.
 	nextSearch time.Time
 	clients    map[netip.AddrPort]map[netip.AddrPort]bool
 }
 
-// Listeners returns those that other machines may reach or a check may ask. Their processes are looked for when one is new.
+// descriptor is a link below a process's directory, and its target.
+type descriptor struct{ name, target string }
+
+// Listeners returns those that other machines may reach or a check may ask. Their processes are looked for when one is new or has changed hands.
 func (s *Sockets) Listeners() (out []clientpath.Listener) {
-	links, fresh := map[string]netip.AddrPort{}, false
+	links, fresh := map[string]netip.AddrPort{}, s.stale
 	owners := map[netip.AddrPort][]clientpath.Process{}
 	eachSocket(listening, func(l socket) {
 		out = append(out, clientpath.Listener{At: l.local, V6Only: l.v6Only})
@@ -118,20 +127,36 @@ func (s *Sockets) Listeners() (out []clientpath.Listener) {
 		}
 	})
 	if began := time.Now(); fresh && began.After(s.nextSearch) {
-		owners = search(links)
-		s.nextSearch = began.Add(min(500*time.Since(began), time.Minute))
+		cost := cputime.Of(func() { owners, s.sockets = search(links) })
+		s.stale, s.nextSearch = false, began.Add(min(500*cost, time.Minute))
 	}
-	s.owners = owners
+	s.owners, s.stopped = owners, map[int]bool{}
 	for i := range out {
 		out[i].Owners = owners[out[i].At]
 	}
 	return out
 }
 
+// Stopped reports whether an owner of the last list is stopped by a signal, or its control group frozen.
+func (s *Sockets) Stopped(p clientpath.Process) bool {
+	stopped, known := s.stopped[p.PID]
+	if known {
+		return stopped
+	}
+	if fd := s.sockets[p.PID]; procfs.Link(p.PID, fd.name) != fd.target {
+		s.stale = true
+	} else {
+		stat, _ := procfs.ReadStat(p.PID) // it may have ended
+		stopped = stat.State == "T" || cgroup.Group(p.Cgroup).Frozen()
+	}
+	s.stopped[p.PID] = stopped
+	return stopped
+}
+
 // search finds the processes that have some sockets open. It leaves out init, which holds those of unrelated units.
-func search(links map[string]netip.AddrPort) map[netip.AddrPort][]clientpath.Process {
+func search(links map[string]netip.AddrPort) (map[netip.AddrPort][]clientpath.Process, map[int]descriptor) {
 	const early = 1024 // listeners are opened before connections
-	out := map[netip.AddrPort][]clientpath.Process{}
+	out, sockets := map[netip.AddrPort][]clientpath.Process{}, map[int]descriptor{}
 	for _, at := range links {
 		out[at] = nil
 	}
@@ -144,8 +169,10 @@ func search(links map[string]netip.AddrPort) map[netip.AddrPort][]clientpath.Pro
 		dir.Close()
 		var p clientpath.Process
 		for _, fd := range fds {
-			at, listens := links[procfs.Link(pid, "fd/"+fd)]
+			target := procfs.Link(pid, "fd/"+fd)
+			at, listens := links[target]
 			if listens && p.PID == 0 {
+				sockets[pid] = descriptor{"fd/" + fd, target}
 				p = clientpath.Process{PID: pid, Name: procfs.Name(pid), Cgroup: string(cgroup.Of(pid))}
 			}
 			if listens && pid != 1 && !slices.Contains(out[at], p) {
@@ -153,7 +180,7 @@ func search(links map[string]netip.AddrPort) map[netip.AddrPort][]clientpath.Pro
 			}
 		}
 	}
-	return out
+	return out, sockets
 }
 
 // Reached returns those of some ports to which another machine has connected since the last call that named them.

@@ -146,6 +146,44 @@ func TestSockets(t *testing.T) {
 	})
 }
 
+// The socket passes from one process to the next, as in a reload of HAProxy.
+func TestStoppedServer(t *testing.T) {
+	l, err := net.ListenTCP("tcp", net.TCPAddrFromAddrPort(netip.MustParseAddrPort("127.0.0.1:0")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	file, err := l.File()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	var s Sockets
+	await := func(want bool) {
+		t.Helper()
+		for end := time.Now().Add(10 * time.Second); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
+			s.nextSearch = time.Time{}
+			if want == slices.ContainsFunc(s.Listeners(), func(x clientpath.Listener) bool {
+				return x.At.String() == l.Addr().String() && slices.ContainsFunc(x.Owners, s.Stopped)
+			}) {
+				return
+			}
+		}
+		t.Errorf("stopped is not %v", want)
+	}
+	for range 2 {
+		worker := exec.Command("sleep", "60")
+		if worker.ExtraFiles = []*os.File{file}; worker.Start() != nil {
+			t.Fatal("sleep does not start")
+		}
+		await(false)
+		_ = worker.Process.Signal(unix.SIGSTOP)
+		await(true)
+		_ = worker.Process.Kill()
+		_ = worker.Wait()
+	}
+}
+
 // BenchmarkRound is all that a node does in a round when another holds 200 addresses. The
 // processor time includes that of the other side's kernel, which a virtual cable charges to the sender.
 func BenchmarkRound(b *testing.B) {
@@ -168,7 +206,7 @@ func BenchmarkRound(b *testing.B) {
 	var s Sockets
 	m, before := clientpath.New(clientpath.Report{}), used()
 	for b.Loop() {
-		world.Listeners = s.Listeners()
+		world.Listeners, world.Stopped = s.Listeners(), s.Stopped
 		questions := m.Questions(world, true)
 		if err := p.Ask(questions); err != nil || slices.ContainsFunc(questions, func(q clientpath.Question) bool { return q.Answers[80] != clientpath.Open }) {
 			b.Fatal(err, questions)
@@ -183,7 +221,9 @@ func BenchmarkRound(b *testing.B) {
 func FuzzParse(f *testing.F) {
 	for _, ends := range [][2]string{{"192.0.2.1:80", "192.0.2.2:40000"}, {"[2001:db8::1]:80", "[2001:db8::2]:40000"}} {
 		p := segment([6]byte{}, netip.MustParseAddrPort(ends[0]), netip.MustParseAddrPort(ends[1]), 1, flagSYN)
-		f.Add(p.protocol, p.data)
+		if f.Add(p.protocol, p.data); uint64(len(p.data)) != clientpath.SYNSize(netip.MustParseAddrPort(ends[0]).Addr()) {
+			f.Errorf("directors would take a SYN of %d bytes for a client's", len(p.data))
+		}
 	}
 	f.Fuzz(func(t *testing.T, protocol uint16, data []byte) {
 		if r, ok := parse(protocol, data); ok && !r.from.IsValid() {

@@ -21,6 +21,14 @@ const (
 	manyAddresses = 50
 )
 
+// SYNSize is the length of the IP packet that asks a port. Its only TCP option is the segment size.
+func SYNSize(to netip.Addr) uint64 {
+	if to.Is6() {
+		return 64
+	}
+	return 44
+}
+
 // Question asks an address of another node at [Neighbor] and at some TCP ports.
 type Question struct {
 	Target
@@ -154,18 +162,11 @@ func (r Report) entry(a Address) Entry {
 }
 
 // witnesses returns the router if there is one: nodes that hear only each other may be on the wrong side of a split.
-func (w *World) witnesses(link Link) (out []netip.Addr) {
+func (w *World) witnesses(link Link) []netip.Addr {
 	if link.Router.IsValid() {
 		return []netip.Addr{link.Router}
 	}
-	for _, r := range w.Reports {
-		for _, e := range r.Entries {
-			if link.Own.Contains(e.Own) && !slices.Contains(out, e.Own) {
-				out = append(out, e.Own)
-			}
-		}
-	}
-	return out
+	return slices.DeleteFunc(w.Reports.Askers(), func(ip netip.Addr) bool { return !link.Own.Contains(ip) })
 }
 
 // Answered takes the questions back with their answers. One without any could not be sent.

@@ -70,7 +70,7 @@ func (m *Machine) Suspects(w *World, now time.Time) (out []netip.AddrPort) {
 			s = &state{Entry: Entry{IP: a.IP}}
 		}
 		states[a.ID], s.Own = s, w.link(a).Own.Addr()
-		if s.Serves, s.Bound = w.ports(a, s.Own); a.Holder != w.Self {
+		if s.Serves, s.Bound, s.Hung = w.ports(a, s.Own); a.Holder != w.Self {
 			if holder := w.Reports[a.Holder].entry(a); holder.Held != nil {
 				// Just after a retry, the holder's report may still have the port that is to be forgotten.
 				if s.Worked = holder.Worked; !holder.Closed() {
@@ -81,7 +81,7 @@ func (m *Machine) Suspects(w *World, now time.Time) (out []netip.AddrPort) {
 			continue
 		}
 		for _, port := range s.hold(w, a, now) {
-			if port != Neighbor {
+			if port != Neighbor && s.answer(w, port) != Hangs { // clients do connect to a server that hangs
 				out = append(out, netip.AddrPortFrom(a.IP, port))
 			}
 		}
@@ -117,12 +117,12 @@ func (s *state) hold(w *World, a Address, now time.Time) (failing []uint16) {
 	before := t.failing
 	t.failing = nil
 	for _, port := range t.ports {
-		switch answer, worked := w.Reports.answer(w.Self, a.IP, port), slices.Contains(s.Worked, port); {
+		switch answer, worked := s.answer(w, port), slices.Contains(s.Worked, port); {
 		case answer == Open:
 			if t.worked[port] = true; !worked {
 				s.Worked = sorted(append(slices.Clone(s.Worked), port))
 			}
-		case answer != "" && worked && (port == Neighbor || answer != Absent):
+		case answer == Hangs, answer != "" && worked && (port == Neighbor || answer != Absent):
 			if t.failing == nil {
 				t.failing = map[uint16]time.Time{}
 			}
@@ -133,6 +133,14 @@ func (s *state) hold(w *World, a Address, now time.Time) (failing []uint16) {
 		}
 	}
 	return failing
+}
+
+// answer is what clients get at a port of an address that this node has.
+func (s *state) answer(w *World, port uint16) Answer {
+	if slices.Contains(s.Hung.Ports, port) {
+		return Hangs
+	}
+	return w.Reports.answer(w.Self, s.IP, port)
 }
 
 // lacks reports whether the node has no server for one of some ports.
@@ -167,7 +175,7 @@ func (m *Machine) Decide(w *World, reached map[netip.AddrPort]bool, now time.Tim
 			s.Held, s.held = s.verdict(w, a, reached, now), now
 			s.Left = s.leave(w.Self, a, all, now)
 		case s.Left == nil || a.Holder == "":
-		case !a.Alone, !slices.Contains(s.Worked, s.Left.Port), s.Left.Proved && all.serves(w.Self, a, s.Worked) == yes:
+		case !a.Alone, s.Left.Why != Hangs && !slices.Contains(s.Worked, s.Left.Port), s.Left.Proved && all.serves(w.Self, a, s.Worked) == yes:
 			s.Left = nil
 		default:
 			s.Left = &Left{Port: s.Left.Port, Why: s.Left.Why, Proved: s.Left.Proved, Lasts: s.Left.Lasts}
@@ -210,7 +218,7 @@ func (rs Reports) worse(self string, a Address) bool {
 func (s *state) verdict(w *World, a Address, reached map[netip.AddrPort]bool, now time.Time) *Held {
 	h := &Held{Ports: s.tenure.ports, Reals: w.virtual[a.IP].reals}
 	for _, port := range h.Ports {
-		answer := w.Reports.answer(w.Self, a.IP, port)
+		answer := s.answer(w, port)
 		switch since, fails := s.tenure.failing[port]; {
 		case fails && reached[netip.AddrPortFrom(a.IP, port)]:
 			s.Worked = only(s.Worked, func(other uint16) bool { return other != port })
@@ -263,6 +271,9 @@ const (
 // serves tells whether a node has servers for some ports of an address, and lets others reach those ports.
 func (rs Reports) serves(node string, a Address, ports []uint16) knowledge {
 	e, out := rs[node].entry(a), yes
+	if e.Hung.Ports != nil {
+		return no
+	}
 	for _, port := range ports {
 		switch answer := rs.answer(node, e.Own, port); {
 		case port != Neighbor && !slices.Contains(e.Serves, port):

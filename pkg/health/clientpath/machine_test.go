@@ -26,6 +26,8 @@ type node struct {
 	clients bool
 	// restarted: the process behind its sockets is not known yet.
 	restarted bool
+	// stopped: that process has got SIGSTOP.
+	stopped bool
 	// old: it runs a version without probes.
 	old bool
 }
@@ -77,6 +79,7 @@ func (n *network) answer(from *node, q *Question) {
 func (n *network) step(x *node) {
 	w := &World{Self: x.name, Addresses: []Address{n.address}, Reports: Reports{}, Links: []Link{{Own: netip.PrefixFrom(x.own, 24)}},
 		Listeners: []Listener{{At: netip.MustParseAddrPort("0.0.0.0:22"), Owners: []Process{{PID: 2, Name: "sshd"}}}}}
+	w.Stopped = func(p Process) bool { return x.stopped || p.Name == "sshd" }
 	for _, port := range x.ports {
 		w.Listeners = append(w.Listeners, Listener{At: netip.AddrPortFrom(netip.IPv4Unspecified(), port), Owners: []Process{{PID: 3, Name: "haproxy"}}})
 		if x.restarted {
@@ -184,6 +187,16 @@ func TestVerdicts(t *testing.T) {
 			n.run(30 * time.Second)
 			n1.ports = []uint16{80}
 		}, "n1"},
+		"its server is stopped":  {3, func(_ *network, n1, _ *node) { n1.stopped, n1.clients = true, true }, "n1, n1 hangs[80 443], n2"},
+		"and the next one's too": {3, func(_ *network, n1, n2 *node) { n1.stopped, n2.stopped = true, true }, "n1, n1 hangs[80 443], n3"},
+		"and every other":        {2, func(_ *network, n1, n2 *node) { n1.stopped, n2.stopped = true, true }, "n1, n1 hangs[80 443]"},
+		"and continued":          {2, func(n *network, n1, _ *node) { n1.stopped = true; n.run(time.Minute); n1.stopped = false }, "n1, n1 hangs[80 443], n2, n1"},
+		"for a moment":           {3, func(n *network, n1, _ *node) { n1.stopped = true; n.run(Interval); n1.stopped = false }, "n1"},
+		"behind a firewall that admits only clients": {3, func(n *network, n1, _ *node) {
+			everywhere(n, func(x *node) { x.drops, x.clients = x.ports, true })
+			n.run(time.Minute)
+			n1.stopped = true
+		}, "n1, n1 hangs[80 443], n2"},
 		"a prober is cut off":              {3, func(_ *network, _, n2 *node) { n2.cutOff = true }, "n1"},
 		"all probers are":                  {3, func(n *network, _, n2 *node) { n2.cutOff, n.nodes[2].cutOff = true, true }, "n1"},
 		"the holder is":                    {3, func(_ *network, n1, _ *node) { n1.cutOff = true }, "n1, n1 absent[0], n2"},
@@ -212,6 +225,7 @@ func TestStandbyThatWouldNotServe(t *testing.T) {
 		"its firewall":                 {3, func(_, n2, _ *node) { n2.drops = []uint16{80} }, "vip"},
 		"in a pair":                    {2, func(_, n2, _ *node) { n2.drops = []uint16{80} }, "vip"},
 		"a port less":                  {3, func(_, n2, _ *node) { n2.ports = []uint16{443} }, "vip"},
+		"a stopped server":             {3, func(_, n2, _ *node) { n2.stopped = true }, "vip"},
 		"no port":                      {3, func(_, n2, _ *node) { n2.ports = nil }, "vip"},
 		"only the holder listens":      {3, func(_, n2, n3 *node) { n2.ports, n3.ports = nil, nil }, ""},
 		"the holder has a random port": {3, func(n1, _, _ *node) { n1.ports = []uint16{80, 443, 40000} }, ""},
@@ -225,7 +239,7 @@ func TestStandbyThatWouldNotServe(t *testing.T) {
 			t.Errorf("%s: %q, want %q", name, n2.report.Leaving(), c.want)
 		}
 		before := n2.report
-		n2.drops, n2.ports = nil, []uint16{80, 443}
+		n2.drops, n2.ports, n2.stopped = nil, []uint16{80, 443}, false
 		if n.run(2 * Interval); n2.report.Leaving() != "" || c.want != "" && !n2.report.Outdates(before) || n2.report.Outdates(n2.report) {
 			t.Errorf("%s: after the repair: %+v", name, n2.report)
 		}
@@ -307,7 +321,7 @@ func TestPortsOfAnAddress(t *testing.T) {
 	listener := func(at string, pid int, name, cgroup string) Listener {
 		return Listener{At: netip.MustParseAddrPort(at), V6Only: name == "nginx", Owners: []Process{{pid, name, cgroup}}}
 	}
-	w := &World{Listeners: []Listener{
+	w := &World{Stopped: func(Process) bool { return false }, Listeners: []Listener{
 		listener("0.0.0.0:22", 2, "sshd", "/system.slice/ssh.service"),
 		listener("192.0.2.1:53", 3, "named", ""), listener("192.0.2.10:53", 3, "named", ""),
 		listener("127.0.0.1:8404", 4, "haproxy", ""), listener("0.0.0.0:80", 4, "haproxy", ""), listener("192.0.2.11:81", 4, "haproxy", ""),
@@ -320,7 +334,7 @@ func TestPortsOfAnAddress(t *testing.T) {
 		"[25]": {}, "[25 53]": {Processes: []string{"named"}}, "[25 80]": {Checked: []uint16{8404}},
 		"[25 443 8080]": {Cgroups: []string{"nginx.service", "app"}}, "[25 5432]": {Database: 5432},
 	} {
-		if got, _ := w.ports(Address{IP: vip, Servers: servers}, netip.MustParseAddr("192.0.2.1")); fmt.Sprint(got) != want {
+		if got, _, _ := w.ports(Address{IP: vip, Servers: servers}, netip.MustParseAddr("192.0.2.1")); fmt.Sprint(got) != want {
 			t.Errorf("%+v: %v, want %s", servers, got, want)
 		}
 	}

@@ -8,6 +8,7 @@ package clientpath
 
 import (
 	"net/netip"
+	"slices"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/sys/packed"
@@ -31,6 +32,8 @@ const (
 	Absent Answer = "absent"
 	// Blind: the witness does not answer either, so the fault may be that of the node that asks.
 	Blind Answer = "blind"
+	// Hangs: the node itself sees that its server is stopped. Its kernel goes on answering.
+	Hangs Answer = "hangs"
 )
 
 // Report is what one node publishes.
@@ -48,12 +51,21 @@ type Entry struct {
 	// Serves are the ports at which it serves the address, or would if it had it. With Bound, not all are open at Own.
 	Serves []uint16 `json:"serves,omitempty"`
 	Bound  bool     `json:"bound,omitempty"`
+	// Hung is set while a process that listens on some of them does no work.
+	Hung Hung `json:"hung,omitzero"`
 	// Worked are the ports that have answered. The other nodes copy them from the holder, for when they take over.
 	Worked []uint16 `json:"worked,omitempty"`
 	Held   *Held    `json:"held,omitempty"`
 	Left   *Left    `json:"left,omitempty"`
 	// Worse: it is a standby that would not serve all of Worked, while another node would.
 	Worse bool `json:"worse,omitempty"`
+}
+
+// Hung is a server that is stopped by a signal, or whose control group is frozen.
+type Hung struct {
+	Ports []uint16 `json:"ports"`
+	PID   int      `json:"pid"`
+	Name  string   `json:"name"`
 }
 
 // Held is the part of the node that has the address.
@@ -73,7 +85,7 @@ type Held struct {
 type Left struct {
 	Port uint16 `json:"port"`
 	Why  Answer `json:"why"`
-	// Proved: the node's own address has failed too, and so will show the repair.
+	// Proved: the node's own address or its server has failed too, and so will show the repair.
 	Proved bool `json:"proved,omitempty"`
 	// Lasts: the next holder has not answered at Port yet, so the outage is not known to be over.
 	Lasts bool `json:"lasts,omitempty"`
@@ -124,6 +136,18 @@ func Read(root *cib.Element) Reports {
 	out := Reports{}
 	for node, value := range published(root) {
 		out[node] = Decode(value)
+	}
+	return out
+}
+
+// Askers returns the addresses from which the nodes ask.
+func (rs Reports) Askers() (out []netip.Addr) {
+	for _, r := range rs {
+		for _, e := range r.Entries {
+			if e.Own.IsValid() && !slices.Contains(out, e.Own) {
+				out = append(out, e.Own)
+			}
+		}
 	}
 	return out
 }

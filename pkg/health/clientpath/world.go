@@ -9,8 +9,12 @@ import (
 	"github.com/quorate/quorate/pkg/lvs"
 )
 
-// maxPorts bounds the ports that are asked at one address.
-const maxPorts = 16
+const (
+	// maxPorts bounds the ports that are asked at one address.
+	maxPorts = 16
+	// maxOwners bounds the processes that are looked at for one socket, which hundreds may share.
+	maxOwners = 16
+)
 
 // World is what a node knows. [World.Read] fills in the cluster's part, and the caller the host's.
 type World struct {
@@ -21,6 +25,8 @@ type World struct {
 
 	Links     []Link
 	Listeners []Listener
+	// Stopped tells whether a process is stopped or frozen. It is asked only about the servers of addresses.
+	Stopped func(Process) bool
 
 	virtual map[netip.Addr]virtual
 	// These are what the cluster's part was last made of.
@@ -139,9 +145,9 @@ func (w *World) unidentified(e Entry) bool {
 	})
 }
 
-// ports returns those at which this node serves an address, and whether any is closed at its own address.
+// ports returns those at which this node serves an address, whether any is closed at its own address, and which hang.
 // A socket that answers at every address, like that of sshd, counts only if the address has a reason to need it.
-func (w *World) ports(a Address, own netip.Addr) (ports []uint16, bound bool) {
+func (w *World) ports(a Address, own netip.Addr) (ports []uint16, bound bool, hung Hung) {
 	var checked []Process
 	for i := range w.Listeners {
 		if l := &w.Listeners[i]; slices.Contains(a.Checked, l.At.Port()) {
@@ -160,10 +166,14 @@ func (w *World) ports(a Address, own netip.Addr) (ports []uint16, bound bool) {
 			slices.ContainsFunc(l.Owners, func(p Process) bool { return slices.Contains(checked, p) || a.runs(p) }) ||
 			// A name server binds to each address that it finds.
 			ip == a.IP && !slices.ContainsFunc(w.Listeners, func(o Listener) bool { return o.At == netip.AddrPortFrom(own, port) })
-		if wanted {
-			ports, bound = append(ports, port), bound || ip == a.IP
+		if !wanted {
+			continue
+		}
+		ports, bound = append(ports, port), bound || ip == a.IP
+		if k := slices.IndexFunc(l.Owners[:min(len(l.Owners), maxOwners)], w.Stopped); k >= 0 {
+			hung = Hung{sorted(append(hung.Ports, port)), l.Owners[k].PID, l.Owners[k].Name}
 		}
 	}
 	ports = sorted(ports)
-	return ports[:min(len(ports), maxPorts)], bound
+	return ports[:min(len(ports), maxPorts)], bound, hung
 }

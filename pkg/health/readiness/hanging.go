@@ -50,21 +50,6 @@ func readProcesses() (out []process) {
 
 func (p process) path(name string) string { return procfs.Dir(p.pid) + "/" + name }
 
-// frozen reports whether the control group of the process is frozen, as by systemctl freeze.
-func (p process) frozen() bool {
-	for line := range strings.Lines(procfs.Read(p.pid, "cgroup")) {
-		if group, ok := strings.CutPrefix(strings.TrimSpace(line), "0::"); ok {
-			return groupFrozen(group)
-		}
-	}
-	return false
-}
-
-func groupFrozen(group string) bool {
-	events, _ := os.ReadFile(filepath.Join("/sys/fs/cgroup", group, "cgroup.events"))
-	return strings.Contains(string(events), "frozen 1")
-}
-
 // holds reports whether the process has a listening socket open. Those are opened early.
 func (p process) holds(inode uint32) bool {
 	for fd := range 256 {
@@ -158,17 +143,17 @@ func (c *check) hangs(ctx context.Context, s *service) bool {
 		return slices.Contains(named, p) || main() > 1 && (p.pid == main() || p.parent == main()) || c.started(p)
 	}
 	frozen := func() bool {
-		return len(named) > 0 && named[0].frozen() || c.real.Class == "systemd" && groupFrozen("system.slice/"+c.unitName())
+		return len(named) > 0 && cgroup.Of(named[0].pid).Frozen() || c.real.Class == "systemd" && cgroup.At("/system.slice/"+c.unitName()).Frozen()
 	}
 	if frozen() && stays(ctx, frozen) {
 		c.problem(finding.ServiceHangs, "thaw them, with systemctl thaw or by writing 0 to cgroup.freeze", "its processes are frozen and do no work")
 		return true
 	}
-	return c.stalls(ctx, owns)
+	return c.halted(ctx, owns) || c.clogged(ctx, owns)
 }
 
-// stalls reports a process of the service that is stopped, or accepts no connections.
-func (c *check) stalls(ctx context.Context, owns func(process) bool) bool {
+// halted reports a process of the service that is stopped.
+func (c *check) halted(ctx context.Context, owns func(process) bool) bool {
 	for _, p := range c.host.processes() {
 		if p.stopped && owns(p) && stays(ctx, func() bool { now, _ := readProcess(p.pid); return now.stopped }) {
 			c.problem(finding.ServiceHangs, fmt.Sprintf("on %s: kill -CONT %d, and likewise for the others that ps shows in state T", c.Node, p.pid),
@@ -176,6 +161,11 @@ func (c *check) stalls(ctx context.Context, owns func(process) bool) bool {
 			return true
 		}
 	}
+	return false
+}
+
+// clogged reports a service that accepts no connections.
+func (c *check) clogged(ctx context.Context, owns func(process) bool) bool {
 	for _, q := range c.host.fullQueues() {
 		if slices.ContainsFunc(c.host.processes(), func(p process) bool { return owns(p) && p.holds(q.inode) }) &&
 			stays(ctx, func() bool { return slices.Contains(readFullQueues(), q) }) {

@@ -77,7 +77,11 @@ func (c *check) checkTracked(ctx context.Context) {
 		}
 	}
 	c.servedBy(slices.DeleteFunc(listening, func(l listener) bool { return !c.asks(l) }))
-	c.stalls(ctx, func(p process) bool { return slices.Contains(servers, p) })
+	if owns := func(p process) bool { return slices.Contains(servers, p) }; len(c.ports) > 0 {
+		c.clogged(ctx, owns) // package clientpath sees whether the processes behind TCP ports are stopped
+	} else {
+		c.halted(ctx, owns)
+	}
 	// A notify program or an unknown agent may open the firewall or write the files at a takeover.
 	if c.besideUnknown()[c.resource] || slices.ContainsFunc(c.resources, func(o *resource) bool { return o.op.Type == "portblock" }) {
 		return

@@ -2,12 +2,15 @@ package director
 
 import (
 	"context"
+	"net/netip"
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/pkg/health/clientpath"
 	"github.com/quorate/quorate/pkg/lvs"
 	"github.com/quorate/quorate/pkg/lvs/ipvs"
 	"github.com/quorate/quorate/pkg/lvs/ldirectord"
+	"github.com/quorate/quorate/pkg/sys/cputime"
 )
 
 // counter counts connections beside the work on the table. With nftables a count reads
@@ -42,22 +45,29 @@ func (d *Daemon) countIfDue(ctx context.Context, now time.Time) {
 	c, pause := &d.counter, countEvery
 	if d.m.draining() || d.cluster.sent.Request != "" {
 		pause = lookEvery / 2
-	} else if len(c.last.stalls.hung) > 0 {
+	} else if c.last.stalls.suspects() {
 		pause = hangsAfter
 	}
-	if c.busy || d.cluster.state.root == nil || now.Sub(c.last.at) < max(pause, share*c.last.took) && !d.awaitsCount() {
+	if c.busy || d.last.cfg == nil || d.cluster.state.root == nil || now.Sub(c.last.at) < max(pause, share*c.last.took) && !d.awaitsCount() {
 		return
 	}
 	c.busy = true
-	cfg, before := d.last.cfg, c.last.stalls
+	cfg, before, root := d.last.cfg, c.last.stalls, d.cluster.state.root
 	holds := slices.ContainsFunc(d.cluster.sent.Services, func(s lvs.ServiceReport) bool { return s.Holder })
 	go func() {
-		table, _ := d.Kernel.Read(ctx) // without it the counts are 0
-		var list []ipvs.Connection
-		if holds && worthListing(table) {
-			list, _ = d.Kernel.Connections(ctx) // without them no server is blamed
-		}
-		c.done <- count{table, before.next(list), cfg, time.Now(), time.Since(now)}
+		out := count{cfg: cfg}
+		out.took = cputime.Of(func() {
+			out.table, _ = d.Kernel.Read(ctx) // without it the counts are 0
+			var list []ipvs.Connection
+			var nodes []netip.Addr
+			if holds && worthListing(out.table) {
+				list, _ = d.Kernel.Connections(ctx) // without them no server is blamed
+				nodes = clientpath.Read(root).Askers()
+			}
+			out.stalls = before.next(out.table, list, nodes)
+		})
+		out.at = time.Now()
+		c.done <- out
 	}()
 }
 

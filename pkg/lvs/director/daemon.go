@@ -200,6 +200,7 @@ func (d *Daemon) Run(ctx context.Context, ready func() error) error {
 			d.reload(ctx)
 		case now := <-tick.C:
 			d.look(ctx, now)
+			d.countIfDue(ctx, now)
 		}
 	}
 }

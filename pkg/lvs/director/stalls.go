@@ -2,8 +2,10 @@ package director
 
 import (
 	"net/netip"
+	"slices"
 	"time"
 
+	"github.com/quorate/quorate/pkg/health/clientpath"
 	"github.com/quorate/quorate/pkg/lvs"
 	"github.com/quorate/quorate/pkg/lvs/ipvs"
 )
@@ -43,16 +45,24 @@ type stalls struct {
 	flows map[flow]progress
 	// hung counts the connections that have hung since a server last answered. It has an entry while any is unanswered.
 	hung map[leg]int
+	// mute tells for each service that seems never to have answered whether it did so the last time too.
+	mute map[netip.AddrPort]bool
 }
 
-// next returns the state after another list. Only a client that gets answers from the service counts,
-// so neither forged addresses do nor a node whose probes cannot return through the director.
-func (s stalls) next(list []ipvs.Connection) stalls {
+// next returns the state after another list. While a service answers anybody, only a client that gets answers
+// from it counts, so that forged addresses do not. Otherwise all do but the nodes, whose probes
+// a firewall may drop, or which may be answered past the director.
+func (s stalls) next(table ipvs.Table, list []ipvs.Connection, nodes []netip.Addr) stalls {
 	type visitor struct {
 		virtual netip.AddrPort
 		client  netip.Addr
 	}
-	out, answered := stalls{map[flow]progress{}, map[leg]int{}}, map[visitor]bool{}
+	out, answered := stalls{map[flow]progress{}, map[leg]int{}, map[netip.AddrPort]bool{}}, map[visitor]bool{}
+	for i := range table {
+		if service := &table[i]; neverAnswered(service) {
+			_, out.mute[service.Addr] = s.mute[service.Addr]
+		}
+	}
 	for _, c := range list {
 		f, p := flow{leg{c.Virtual, c.Destination}, c.Client}, completed
 		switch {
@@ -66,7 +76,7 @@ func (s stalls) next(list []ipvs.Connection) stalls {
 			p = reset
 		}
 		if out.flows[f] = p; p >= reset {
-			answered[visitor{c.Virtual, c.Client.Addr()}] = true
+			answered[visitor{c.Virtual, c.Client.Addr()}], answered[visitor{virtual: c.Virtual}] = true, true
 		}
 	}
 	waiting := map[flow]bool{} // without the client's port
@@ -75,7 +85,8 @@ func (s stalls) next(list []ipvs.Connection) stalls {
 			if _, known := out.hung[f.leg]; !known {
 				out.hung[f.leg] = s.hung[f.leg]
 			}
-			if waiting[flow{f.leg, netip.AddrPortFrom(f.client.Addr(), 0)}] = true; s.flows[f] == opening && answered[visitor{f.virtual, f.client.Addr()}] {
+			counts := answered[visitor{f.virtual, f.client.Addr()}] || !answered[visitor{virtual: f.virtual}] && !slices.Contains(nodes, f.client.Addr())
+			if waiting[flow{f.leg, netip.AddrPortFrom(f.client.Addr(), 0)}] = true; s.flows[f] == opening && counts {
 				out.hung[f.leg]++
 			}
 		}
@@ -88,15 +99,26 @@ func (s stalls) next(list []ipvs.Connection) stalls {
 	return out
 }
 
+// neverAnswered reports whether clients have tried a NAT service, and no packet has come back. It also sees the
+// connections that a firewall drops before they get into the list. A client's SYN has more options than a probe's.
+func neverAnswered(s *ipvs.Service) bool {
+	return s.Protocol == ipvs.TCP && s.Stats.Conns >= stallsAt && s.Stats.OutPackets == 0 &&
+		s.Stats.InBytes > s.Stats.InPackets*clientpath.SYNSize(s.Addr.Addr()) &&
+		!slices.ContainsFunc(s.Destinations, func(d ipvs.Destination) bool { return d.Forward != ipvs.Masq })
+}
+
+// suspects reports whether the next look may bring a verdict.
+func (s stalls) suspects() bool { return len(s.hung)+len(s.mute) > 0 }
+
 // mark notes the stalled servers in the report of a service that this director holds.
 func (s stalls) mark(service *lvs.ServiceReport) {
-	if len(s.hung) == 0 || !service.Holder || service.Protocol != "tcp" {
+	if !s.suspects() || !service.Holder || service.Protocol != "tcp" {
 		return
 	}
 	virtual, _ := netip.ParseAddrPort(service.Address)
 	for i, r := range service.Servers {
 		server, _ := netip.ParseAddrPort(r.Address)
-		service.Servers[i].Stalled = r.Weight > 0 && s.hung[leg{virtual, server}] >= stallsAt
+		service.Servers[i].Stalled = r.Weight > 0 && (s.mute[virtual] || s.hung[leg{virtual, server}] >= stallsAt)
 	}
 }
 

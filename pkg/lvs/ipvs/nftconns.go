@@ -108,7 +108,7 @@ func (t strays) end() {
 
 // Connections implements [Backend].
 func (n *NFT) Connections(ctx context.Context) ([]Connection, error) {
-	t, err := n.Read(ctx)
+	t, err := n.Services(ctx)
 	if err != nil {
 		return nil, err
 	}

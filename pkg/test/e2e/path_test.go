@@ -41,6 +41,7 @@ func TestBrokenPaths(t *testing.T) {
 		{"not-forwarded", "192.0.2.31", "every node", rule + "forward ip daddr 10.0.0.11 drop"},
 		{"no-way-back", "192.0.2.32", "real", fromReal + "10.0.0.12"},
 		{"one-server", "192.0.2.33", "real", fromReal + "10.0.0.13"},
+		{"frozen", "192.0.2.41", "n1", "kill -STOP $(cat /run/frozen.pid)"},
 		{"moves", "192.0.2.40", "n1", rule + "input tcp dport 8080 iif eth0 drop"},
 	}
 	for i, name := range m.names {
@@ -49,9 +50,11 @@ nft 'add table inet f; add chain inet f nat {type nat hook prerouting priority -
 for hook in input output forward; do nft add chain inet f $hook "{type filter hook $hook priority 0;}"; done`, i+1))
 	}
 	serve("every node", "moves", "8080")
+	serve("every node", "frozen", "8081")
 	m.script("real", "for i in 12 13 14; do ip address add 10.0.0.$i/24 dev eth0; done; ip route add default via 10.0.0.254")
 	serve("real", "real", "80")
-	m.script("n1", `quorate fence disable; quorate resource add moves IPaddr2 ip=192.0.2.40 --check 'tcp port=8080 interval=1h' --prefer n1`)
+	m.script("n1", `quorate fence disable; quorate resource add moves IPaddr2 ip=192.0.2.40 --check 'tcp port=8080 interval=1h' --prefer n1
+quorate resource add frozen IPaddr2 ip=192.0.2.41 --check 'tcp port=8081 interval=1h' --prefer n1`)
 	for _, w := range ways[:9] {
 		serve("n1", w.name, netip.AddrPortFrom(netip.MustParseAddr(w.address), 80).String()+" backlog=1")
 		m.script("n1", fmt.Sprintf("quorate resource add %s IPaddr2 ip=%s --prefer n1 --no-wait", w.name, w.address))
@@ -59,6 +62,8 @@ for hook in input output forward; do nft add chain inet f $hook "{type filter ho
 	for i, reals := range []string{"10.0.0.11", "10.0.0.12", "10.0.0.13 --real 10.0.0.14"} {
 		m.script("n1", fmt.Sprintf("quorate lvs add %s %s:80 --real %s --gateway 10.0.0.254", ways[9+i].name, ways[9+i].address, reals))
 	}
+	m.script("real", "ip address add 10.0.0.15/24 dev eth0; "+fromReal+"10.0.0.15")
+	m.script("n1", "quorate lvs add never 192.0.2.34:80 --real 10.0.0.15 --gateway 10.0.0.254")
 	status := func() (r *health.Report, text string) {
 		text = m.run("n2", "quorate", "status", "--json").out
 		must(t, json.Unmarshal([]byte(text), &r))
@@ -91,13 +96,16 @@ for hook in input output forward; do nft add chain inet f $hook "{type filter ho
 	for _, w := range ways {
 		m.script(w.place, w.breaks)
 	}
+	m.script("outside", "for i in 1 2 3; do curl -sm0.1 192.0.2.34 || :; done")
+	ways = append(ways, struct{ name, address, place, breaks string }{name: "never"})
 	await("down", func(r *health.Report, name string) bool {
 		return slices.ContainsFunc(r.Findings, func(f finding.Finding) bool {
-			return f.Subject == name && f.Is(finding.PathSilent, finding.PathRefused, finding.PathAbsent, finding.RealServerStalls) && r.State == finding.Down ||
-				name == "moves" && f.Cause == finding.PortBlocked
+			return f.Subject == name && f.Is(finding.PathSilent, finding.PathRefused, finding.PathAbsent, finding.PathHangs, finding.RealServerStalls) && r.State == finding.Down ||
+				name == "moves" && f.Cause == finding.PortBlocked || name == "frozen" && f.Cause == finding.ServerStopped
 		})
 	})
 	m.ownedByOther(netip.MustParseAddr("192.0.2.40"), "n1")
+	m.ownedByOther(netip.MustParseAddr("192.0.2.41"), "n1")
 	m.owned(netip.MustParseAddr("192.0.2.21"), "n1")
 	m.eventuallyPrints("n2", "quorate events", "moves moved n1 ->", "other nodes got no answer from n1")
 
