@@ -189,7 +189,7 @@ func (m *Machine) Decide(w *World, reached map[netip.AddrPort]bool, now time.Tim
 		} else if s.worseSince.IsZero() {
 			s.worseSince = now
 		}
-		s.Worse = worse && (s.Worse || now.Sub(s.worseSince) >= lag)
+		s.Worse = worse && (s.Worse || s.Hung.Ports != nil || now.Sub(s.worseSince) >= lag)
 		r.Entries[a.ID] = s.Entry
 	}
 	return r

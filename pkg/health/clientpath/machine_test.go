@@ -348,3 +348,15 @@ func TestRealServerAsksNoPort(t *testing.T) {
 		t.Errorf("%+v", q)
 	}
 }
+
+func TestRetryDoesNotInviteTheAddressToAStoppedServer(t *testing.T) {
+	n := newNetwork(3)
+	n1 := n.nodes[0]
+	n.run(10 * time.Second)
+	n1.stopped = true
+	n.run(time.Minute)
+	n1.machine.Forget("vip")
+	if n.step(n1); n1.report.Leaving() != "vip" {
+		t.Errorf("%+v", n1.report)
+	}
+}
