@@ -46,3 +46,23 @@ func TestProcess(t *testing.T) {
 		_ = c.Wait() // it was killed
 	}
 }
+
+func TestProcessThatKeepsEnding(t *testing.T) {
+	name := fmt.Sprint("ends", os.Getpid())
+	file := filepath.Join(t.TempDir(), name)
+	if err := os.Symlink("/bin/sleep", file); err != nil {
+		t.Fatal(err)
+	}
+	go func() {
+		for exec.CommandContext(t.Context(), file, "0.3").Run() == nil {
+		}
+	}()
+	for end := time.Now().Add(time.Minute); oldest(name) == 0; time.Sleep(5 * time.Millisecond) {
+		if time.Now().After(end) {
+			t.Fatal("it has not started")
+		}
+	}
+	if Process(name) == nil {
+		t.Error("it passes")
+	}
+}

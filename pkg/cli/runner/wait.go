@@ -130,6 +130,9 @@ func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 		}
 		time.Sleep(max(pollEvery, 2*time.Since(look))) // a large document costs the daemon too
 	}
+	if slices.ContainsFunc(p.Requests, func(req *client.Request) bool { return req.Verb == client.VerbCleanup }) {
+		recheck(ctx, c, ids)
+	}
 	report, err := r.outcome(ctx, c, ids, p.Dependents())
 	if err != nil {
 		return report, err
@@ -226,6 +229,21 @@ func busy(ctx context.Context, c *client.Client) []string {
 		}
 	}
 	return []string{"the cluster's actions"}
+}
+
+// recheck has the nodes repeat the readiness checks that have found a fault of some resources, because
+// a retry follows a repair. For an account that may not ask for that, the last results stand.
+func recheck(ctx context.Context, c *client.Client, ids map[string]bool) {
+	report, err := health.Glance(ctx, c)
+	if err != nil {
+		return // the outcome reports it
+	}
+	for _, n := range report.Nodes {
+		if slices.ContainsFunc(report.Obstacles[n.Name], func(o finding.Obstacle) bool { return ids[o.Resource] }) ||
+			slices.ContainsFunc(report.Findings, func(f finding.Finding) bool { return f.FromCheck && f.Subject == n.Name && ids[f.Object] }) {
+			_, _ = c.Do(ctx, &client.Request{Verb: client.VerbInspect, Node: n.Name})
+		}
+	}
 }
 
 // outcome prints the state of the primitives. It is an error if one should run and does not,
