@@ -19,6 +19,8 @@ type location struct {
 	anyOf bool
 	// byAttribute tells that its rule reads a node attribute.
 	byAttribute bool
+	// reads is the attribute of a rule that has one expression and nothing else.
+	reads string
 }
 
 type nodeWeight struct {
@@ -135,6 +137,9 @@ func (s *scheduler) addLocation(l *location) {
 func (s *scheduler) locateRule(e, rule *cib.Element, r *resource, discover discovery, matches []string) {
 	rule = s.deref(rule)
 	l := &location{id: rule.ID(), rsc: r, discover: discover, anyOf: rule.Get("boolean-op") == "or", byAttribute: readsAttribute(rule)}
+	if len(rule.Children) == 1 {
+		l.reads = rule.Children[0].Get("attribute")
+	}
 	if v := rule.Get("role"); v != "" {
 		l.role = parseRole(v)
 		if l.role == roleUnknown {

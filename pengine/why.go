@@ -49,6 +49,9 @@ type Contribution struct {
 	Sum   Score `json:"sum"`
 	// Replaces tells that the value takes the place of the sum so far.
 	Replaces bool `json:"replaces,omitempty"`
+
+	// check is the result of the check that makes a location a ban.
+	check string
 }
 
 // Deciding is the contribution that made the difference, and its node.

@@ -265,6 +265,8 @@ func (m *margin) phraseOn() string {
 // phrase names a contribution with its value: "stickiness 200".
 func (c *Contribution) phrase() string {
 	switch {
+	case c.check != "":
+		return c.check
 	case c.Kind == kindTicket, c.Kind == kindCapacity, c.Kind == kindRemote, c.Kind == lockAttr, c.Kind == kindFull, c.Kind == kindBundle && c.Value <= -Infinity:
 		return c.name() // it is minus infinity always
 	case c.Kind == kindLocation, c.Kind == kindColocation, c.Kind == kindColocated:

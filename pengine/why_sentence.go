@@ -197,6 +197,8 @@ func (s *scheduler) attribute(r *resource, n *node, c *Contribution) {
 	case kindLocation:
 		if c.ID == healthID && n != nil {
 			c.Option = s.healthEvidence(n)
+		} else if c.Value <= -Infinity && n != nil {
+			c.check = s.checkBehind(c.ID, n)
 		}
 	case lockAttr:
 		c.Option = r.lockedTo()

@@ -191,7 +191,6 @@ func Assess(in Input) (*Report, error) {
 	a.databases()
 	a.paths()
 	a.blockedStops()
-	a.silentMembers()
 	a.failover()
 	a.leaders()
 	a.unverifiedPaths()
@@ -200,6 +199,7 @@ func Assess(in Input) (*Report, error) {
 	a.oldPrograms()
 	a.realServers()
 	a.daemonProblems()
+	a.silentMembers()
 	if a.partial() {
 		a.keepToView()
 	}

@@ -30,6 +30,8 @@ type Node struct {
 	Name    string    `json:"name"`
 	State   NodeState `json:"state"`
 	Arbiter bool      `json:"arbiter,omitempty"`
+	// Late tells that it is still a member, but has sent no heartbeat for warntime.
+	Late bool `json:"late,omitempty"`
 }
 
 // StateOf returns the state of a node.

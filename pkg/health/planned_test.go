@@ -151,3 +151,13 @@ func TestPlannedMoveIsNotDown(t *testing.T) {
 		}
 	}
 }
+
+func TestLateOwnerIsDown(t *testing.T) {
+	in := scene{resources: webGroup + `<clone id="c">` + primitive("each") + `</clone>`, constraints: location("home", "web", "b", "100")}.input(t)
+	in.Local.Peers = []ccm.PeerStatus{silentFor("b", 5*time.Second)}
+	in.Local.Peers[0].Late = true
+	r := assessed(t, in)
+	if r.State != finding.Down || !says(r, "b, which serves vip, www, has sent no heartbeat") || !r.Nodes[1].Late || r.Resources[0].Summary() != "unknown; may still run on b" {
+		t.Errorf("%+v", r)
+	}
+}

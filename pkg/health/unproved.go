@@ -134,17 +134,45 @@ const longSilence = 20 * time.Second
 // silentMembers reports the members that miss their heartbeats, or whose findings are unknown. Heartbeats
 // are small and answers are not, so a path that loses large packets lets only the former pass.
 func (a *assessment) silentMembers() {
-	for _, n := range a.Nodes {
+	for i, n := range a.Nodes {
 		if n.State == Offline || n.State == Unclean || a.Local == nil {
 			continue
 		}
-		switch p, silence := peerOf(a.Local, n.Name), a.Silent[n.Name]; {
+		p, silence := peerOf(a.Local, n.Name), a.Silent[n.Name]
+		var served []string
+		if a.Nodes[i].Late = p.Late; p.Late {
+			served = a.doubt(n.Name)
+		}
+		switch {
+		case served != nil:
+			a.Findings.Add(finding.OwnerLate, n.Name, Age(p.Silence()), few(served))
 		case p.Late || silence > 0 && p.Silence() >= silence:
 			a.Findings.Add(finding.NodeLate.Mild(!p.Late), n.Name, Age(p.Silence()))
 		case silence > 0:
 			a.Findings.Add(finding.Silent.Mild(silence < longSilence && !slices.Contains(a.stalled, n.Name)), n.Name)
 		}
 	}
+}
+
+// doubt shows the resources for which clients depend on a node as they will be once it counts as lost, and returns them.
+func (a *assessment) doubt(node string) (ids []string) {
+	other := func(list []string) []string {
+		return slices.DeleteFunc(slices.Clone(list), func(name string) bool { return name == node })
+	}
+	for i := range a.Resources {
+		r := &a.Resources[i]
+		if r.State != Running || !slices.Contains(r.Nodes, node) || r.spare(node) || len(r.Serves) > 0 || strings.HasPrefix(r.Agent, "stonith:") {
+			continue
+		}
+		if slices.Contains(r.Promoted, node) {
+			r.Promoted, r.UnreleasedPromoted = other(r.Promoted), append(r.UnreleasedPromoted, node)
+		}
+		if r.Nodes, r.Unreleased, r.Path = other(r.Nodes), append(r.Unreleased, node), nil; len(r.Nodes) == 0 {
+			r.State = Unknown
+		}
+		ids = append(ids, r.ID)
+	}
+	return ids
 }
 
 // unanswered returns the members for whose status the daemon has waited in vain. A refusal

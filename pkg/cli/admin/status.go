@@ -269,10 +269,14 @@ func printTable(w io.Writer, list []health.Resource, properties func(health.Reso
 }
 
 func nodeSummary(nodes []health.Node) string {
+	const late = "not answering"
 	var parts []string
-	for _, state := range slices.Backward(health.NodeStates) {
+	for _, state := range slices.Backward(append(slices.Clone(health.NodeStates), late)) {
 		var names []string
 		for _, n := range nodes {
+			if n.Late {
+				n.State = late
+			}
 			if n.State == state && n.Arbiter {
 				names = append(names, n.Name+" (arbiter)")
 			} else if n.State == state {

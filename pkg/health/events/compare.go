@@ -125,8 +125,10 @@ func nodeChanges(was, is *summary) (modes, attributes []string) {
 		for _, name := range slices.Sorted(maps.Keys(n.attrs)) {
 			switch value := n.attrs[name]; {
 			case value == old.attrs[name], strings.HasPrefix(name, "#"), onlyAvoids(name, value):
+			case n.checks[name].Kind != "":
+				attributes = append(attributes, mask.Masker{}.Text(n.checks[name].Sentence(" on "+n.name)))
 			case name == pengine.NoPathAttribute:
-				attributes = append(attributes, "other nodes got no answer from "+n.name+" at a floating address")
+				attributes = append(attributes, "clients got no answer from "+n.name+" at a floating address")
 			case name == "shutdown":
 				attributes = append(attributes, n.name+" is shutting down")
 			default:
@@ -142,7 +144,7 @@ func placements(was, is *summary, started string) (out []string) {
 	var order []string
 	ids := map[string][]string{}
 	note := func(id, verb string, nodes []string) {
-		if len(nodes) == 0 {
+		if len(nodes) == 0 || was.helpers[id] || is.helpers[id] { // a failure of a helper is among the causes
 			return
 		}
 		what := verb + " " + strings.Join(nodes, ", ")

@@ -77,10 +77,10 @@ func TestFencingByHandNamesWhoAsked(t *testing.T) {
 
 func TestFlappingSharesAnEntry(t *testing.T) {
 	see, got := watcher(t, "a"), ""
-	for i := range int64(5) {
+	for i := range int64(ownEntries + 5) {
 		got = see(cluster(t, 10+i, "a", "a", "b"), Quiet)
 	}
-	if strings.Count(got, "vip restarted on a") != 1 || !strings.Contains(got, "5 times") {
+	if strings.Count(got, "vip restarted on a") != ownEntries+1 || !strings.Contains(got, "number 25 in a row") {
 		t.Error(got)
 	}
 }

@@ -40,9 +40,8 @@ func Faults(node string, log []Entry, found finding.List, now time.Time) (out []
 		f.Text, f.Remedy = shorten([]string{mask.Masker{}.Text(f.Text)})[0], ""
 		e := Entry{ID: fmt.Sprintf("%s-%x-fault-%d", node, now.UnixMicro(), i), Revision: 1, Time: now, Node: node,
 			Causes: []string{string(f.Level) + ": " + f.Text}, Fault: true, Findings: finding.List{f}, Unfinished: true}
-		// A fault that keeps coming back shares an entry.
-		if k := slices.IndexFunc(past, same); k >= 0 && now.Sub(past[k].Time) < repeatWindow {
-			e.ID, e.Revision, e.Repeats = past[k].ID, past[k].Revision+1, past[k].Repeats+1
+		if k := slices.IndexFunc(past, func(p Entry) bool { return slices.Equal(p.Causes, e.Causes) }); k >= 0 {
+			e = e.repeating(past[k])
 		}
 		open, out = append(open, e), append(out, e)
 	}

@@ -51,8 +51,22 @@ type Entry struct {
 	Findings finding.List `json:"findings,omitempty"`
 	// Unfinished tells that the cluster was still working on it.
 	Unfinished bool `json:"unfinished,omitempty"`
-	// Repeats counts identical incidents directly before this one.
+	// Repeats counts identical incidents directly before this one. From [ownEntries] on, they share an entry.
 	Repeats int `json:"repeats,omitempty"`
+}
+
+// ownEntries is how many identical incidents in a row have an entry each.
+const ownEntries = 20
+
+// repeating returns the entry as the next of a series if it is the same as an earlier one. The
+// end of a long series is one entry, so that a flapping resource does not push all others out of the log.
+func (e Entry) repeating(p Entry) Entry {
+	if e.Time.Sub(p.Time) < repeatWindow && p.Planned == e.Planned && slices.Equal(p.Causes, e.Causes) && slices.Equal(p.Decisions, e.Decisions) {
+		if e.Repeats = p.Repeats + 1; p.Repeats >= ownEntries {
+			e.ID, e.Revision = p.ID, p.Revision+1
+		}
+	}
+	return e
 }
 
 // Note returns an entry for something that one node knows by itself.
@@ -81,7 +95,7 @@ func (e Entry) String() string {
 		text += fmt.Sprintf(" (%.1f s without an owner)", e.Unowned)
 	}
 	if e.Repeats > 0 {
-		text += fmt.Sprintf(" (%d times in a row)", e.Repeats+1)
+		text += fmt.Sprintf(" (number %d in a row)", e.Repeats+1)
 	}
 	return text
 }

@@ -133,11 +133,44 @@ func TestFaults(t *testing.T) {
 		{finding.List{down("x")}, "[x (not over yet)]"},
 		{finding.List{down("x"), down("y")}, "[x (not over yet) y (not over yet)]"},
 		{nil, "[x (over after 20 s) y (over after 10 s)]"},
-		{finding.List{down("x")}, "[y (over after 10 s) x (not over yet) (2 times in a row)]"},
+		{finding.List{down("x")}, "[x (over after 20 s) y (over after 10 s) x (not over yet) (number 2 in a row)]"},
 	} {
 		log.Add(Faults(fmt.Sprint("dc", i), log.Entries(), step.found, time.Unix(int64(10*i), 0))...)
 		if got := strings.NewReplacer("degraded: web: real server ", "", " is down as seen from a: refused", "").Replace(fmt.Sprint(log.Entries())); got != step.want {
 			t.Errorf("step %d: %s, want %s", i, got, step.want)
+		}
+	}
+}
+
+func TestOnlyALongSeriesSharesAnEntry(t *testing.T) {
+	for nodes, want := range map[int]int{1: ownEntries + 1, 2: 2 * ownEntries} {
+		log, _ := Open(t.TempDir())
+		for i := range 2 * ownEntries {
+			for k, found := range []finding.List{{finding.PathSilent.New("vip", fmt.Sprint("n", i%nodes), "192.0.2.10", "80")}, nil} {
+				log.Add(Faults("dc", log.Entries(), found, time.Unix(int64(2*i+k), 0))...)
+			}
+		}
+		if got := log.Entries(); len(got) != want || got[0].Time.Unix() != 0 {
+			t.Errorf("outages on %d nodes: %d entries, want %d: %v", nodes, len(got), want, got)
+		}
+	}
+}
+
+func TestChecksAreToldInTheUsersWords(t *testing.T) {
+	const track = `<clone id="c"><primitive id="check-x" class="ocf" provider="quorate" type="Track"><instance_attributes id="p"><nvpair id="p1" name="name" value="check-x"/>
+<nvpair id="p2" name="check" value="process"/><nvpair id="p3" name="request" value="haproxy"/></instance_attributes></primitive></clone></resources>`
+	const runs = `<lrm_resource id="check-x" class="ocf" provider="quorate" type="Track"><lrm_rsc_op id="o" operation="start" interval="0" call-id="2" rc-code="0" op-status="0" transition-key="2:1:0:x"/></lrm_resource></lrm_resources>`
+	const fails = `</lrm><transient_attributes id="t"><instance_attributes id="i"><nvpair id="v" name="check-x" value="failed"/>
+<nvpair id="e" name="#error-check-x" value="no process"/></instance_attributes></transient_attributes>`
+	with := func(s Snapshot, more ...string) *Snapshot {
+		return new(edited(t, s, append(more, "</resources>", track, "</lrm_resources>", runs)...))
+	}
+	for want, after := range map[string]*Snapshot{
+		"[vip moved a -> b] [the check process:haproxy fails on b: no process]":                   with(cluster(t, 2, "b", "a", "b"), "</lrm>", fails),
+		"[vip went offline with a] [placement was re-evaluated (a timer, rule, ticket or probe)]": with(cluster(t, 2, "", "b")),
+	} {
+		if got := fmt.Sprint(compare(with(cluster(t, 1, "a", "a", "b")), after, nil)); got != want {
+			t.Errorf("%s, want %s", got, want)
 		}
 	}
 }

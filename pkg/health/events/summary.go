@@ -3,6 +3,7 @@ package events
 import (
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/lvs"
 )
 
 // summary is what entries need of a snapshot. It is far smaller than the policy engine's
@@ -12,12 +13,16 @@ type summary struct {
 	starts    map[[2]string]string
 	failures  map[string][]health.Failure
 	online    []nodeSummary
+	// helpers are the clones of checks, failback timers and the director, which no user has added.
+	helpers map[string]bool
 }
 
 type nodeSummary struct {
 	name  string
 	state health.NodeState
 	attrs map[string]string
+	// checks are by the attributes that they set.
+	checks map[string]pengine.Check
 }
 
 // summarize gives the snapshot its summary, unless it has one.
@@ -29,13 +34,22 @@ func (s *Snapshot) summarize(showPending bool) error {
 	if err != nil {
 		return err
 	}
-	sum := &summary{starts: startKeys(res), failures: health.Failures(res)}
-	for _, instances := range health.Primitives(res) {
-		sum.resources = append(sum.resources, health.Describe(instances))
-	}
+	sum := &summary{starts: startKeys(res), failures: health.Failures(res), helpers: map[string]bool{}}
 	for _, n := range res.Nodes() {
 		if n.Online() {
-			sum.online = append(sum.online, nodeSummary{n.Name(), health.StateOf(n), n.Attrs()})
+			sum.online = append(sum.online, nodeSummary{n.Name(), health.StateOf(n), n.Attrs(), map[string]pengine.Check{}})
+		}
+	}
+	for _, instances := range health.Primitives(res) {
+		r := health.Describe(instances)
+		helper := r.ID == lvs.DirectorID
+		for _, n := range sum.online {
+			if c, ok := res.FindNode(n.name).Check(r.ID); ok {
+				n.checks[r.ID], helper = c, true
+			}
+		}
+		if sum.resources = append(sum.resources, r); helper {
+			sum.helpers[r.ID] = true
 		}
 	}
 	s.summary = sum
@@ -50,6 +64,19 @@ func (s *summary) node(name string) *nodeSummary {
 		}
 	}
 	return nil
+}
+
+// startedAny reports whether a resource has been started between two summaries, be it only a helper.
+func startedAny(was, is *summary) bool {
+	if was == nil || is == nil {
+		return false
+	}
+	for at, key := range is.starts {
+		if key != was.starts[at] {
+			return true
+		}
+	}
+	return false
 }
 
 // startKeys identifies the last successful start of each resource on each node. One without a call

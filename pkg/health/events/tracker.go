@@ -21,7 +21,7 @@ const (
 	announceAfter = 5 * time.Second
 	// longest ends an incident in a cluster that never comes to rest.
 	longest = 15 * time.Minute
-	// repeatWindow is how close identical incidents must be to share an entry.
+	// repeatWindow is how close identical incidents must be to count as a series.
 	repeatWindow = 10 * time.Minute
 )
 
@@ -166,7 +166,7 @@ func (t *Tracker) describe(s *Snapshot) Entry {
 	}
 	e := Entry{ID: t.id(t.begun), Revision: t.draft.Revision + 1, Time: t.begun, Node: t.Self,
 		Decisions: shorten(decisions), Causes: shorten(causes), Seconds: t.changed.Sub(t.begun).Round(time.Millisecond).Seconds()}
-	e.Planned = !t.trouble.unplanned && !(t.trouble.restarted && len(decisions) > 0) && !failed(&t.before, s)
+	e.Planned = !t.trouble.unplanned && !(t.trouble.restarted && (len(decisions) > 0 || startedAny(t.before.summary, s.summary))) && !failed(&t.before, s)
 	if since := t.trouble.lastHeard; !since.IsZero() && tookOver(t.before.summary, s.summary) {
 		e.Unowned = t.changed.Sub(since).Round(time.Millisecond).Seconds()
 	}
@@ -186,9 +186,8 @@ func (t *Tracker) finish(s Snapshot) []Entry {
 		}
 		e.Causes = append(slices.Clone(draft.Causes), "nothing changed in the end")
 	}
-	// A flapping resource must not push everything else out of the log.
-	if p := t.previous; draft.ID == "" && e.Time.Sub(p.Time) < repeatWindow && p.Planned == e.Planned && slices.Equal(p.Causes, e.Causes) && slices.Equal(p.Decisions, e.Decisions) {
-		e.ID, e.Revision, e.Repeats = p.ID, p.Revision+1, p.Repeats+1
+	if draft.ID == "" {
+		e = e.repeating(t.previous)
 	}
 	t.previous = e
 	return []Entry{e}

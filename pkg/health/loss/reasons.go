@@ -90,8 +90,11 @@ func (c *cluster) failedCheck(id string, n pengine.Node, constraint string) Reas
 	var values []string
 	for _, name := range c.watches[constraint] {
 		value, set := n.Attrs()[name]
-		if why := n.Attrs()[agents.TrackErrorPrefix+name]; value == "failed" && why != "" {
-			r.Text, r.early = name+" fails: "+why, false
+		check, generated := n.Check(name)
+		if why := n.Attrs()[agents.TrackErrorPrefix+name]; value == "failed" && why != "" || generated && value != "ok" {
+			if r.Text, r.early = name+" fails: "+why, r.early && !set; generated {
+				r.Text = check.Sentence("")
+			}
 			r.Remedy = fmt.Sprintf("repair that on %s; to take the node out of service meanwhile: quorate node standby %[1]s", n.Name())
 			return r
 		}

@@ -22,7 +22,7 @@ func TestCheckedAddress(t *testing.T) {
 
 	m.script("n1", "rm /var/lib/well")
 	m.eventuallyPrints(m.ownedByOther(address, "n1"), events, "[ gain ]")
-	m.eventuallyPrints("n2", "quorate status", "n1 could not take over vip: check-shell fails: ", "check shell (fails on n1)")
+	m.eventuallyPrints("n2", "quorate status", "n1 could not take over vip: the check shell fails: ", "check shell (fails on n1)")
 	m.script("n1", "touch /var/lib/well")
 	m.owned(address, "n1")
 	m.stop("n1")

@@ -107,7 +107,7 @@ quorate resource add frozen IPaddr2 ip=192.0.2.41 --check 'tcp port=8081 interva
 	m.ownedByOther(netip.MustParseAddr("192.0.2.40"), "n1")
 	m.ownedByOther(netip.MustParseAddr("192.0.2.41"), "n1")
 	m.owned(netip.MustParseAddr("192.0.2.21"), "n1")
-	m.eventuallyPrints("n2", "quorate events", "moves moved n1 ->", "other nodes got no answer from n1")
+	m.eventuallyPrints("n2", "quorate events", "moves moved n1 ->", "clients got no answer from n1")
 
 	// A repair lets the address fail back, and a retry forgets a port that was closed on purpose.
 	m.script("n1", "nft flush chain inet f input; quorate resource retry killed")
