@@ -184,16 +184,25 @@ func TestStoppedServer(t *testing.T) {
 	}
 }
 
-// BenchmarkRound is all that a node does in a round when another holds 200 addresses. The
+// BenchmarkRound is all that one node of three does in a round when another holds 200 addresses. The
 // processor time includes that of the other side's kernel, which a virtual cable charges to the sender.
 func BenchmarkRound(b *testing.B) {
 	w := newWire(b)
 	w.listen()
-	world := &clientpath.World{Self: "n2", Links: Links(nil), Reports: clientpath.Reports{"n1": {Entries: map[string]clientpath.Entry{}}}}
+	world := &clientpath.World{Self: "n2", Links: Links(nil), Reports: clientpath.Reports{"n1": {Entries: map[string]clientpath.Entry{}}, "n3": {Entries: map[string]clientpath.Entry{}}}}
+	own, err := net.Listen("tcp", ":80")
+	if err != nil {
+		b.Fatal(err)
+	}
+	defer own.Close()
 	var script strings.Builder
+	script.WriteString("address add 192.0.2.3/24 dev eth0\n")
+	ports := []uint16{clientpath.Neighbor, 80}
 	for i := range 200 {
-		a := clientpath.Address{ID: fmt.Sprint("vip", i), IP: netip.AddrFrom4([4]byte{192, 0, 2, byte(10 + i)}), Holder: "n1"}
-		world.Addresses, world.Reports["n1"].Entries[a.ID] = append(world.Addresses, a), clientpath.Entry{IP: a.IP, Held: &clientpath.Held{Ports: []uint16{0, 80}}}
+		a := clientpath.Address{ID: fmt.Sprint("vip", i), IP: netip.AddrFrom4([4]byte{192, 0, 2, byte(10 + i)}), Holder: "n1", Alone: true, Servers: clientpath.Servers{Checked: ports[1:]}}
+		world.Addresses = append(world.Addresses, a)
+		world.Reports["n1"].Entries[a.ID] = clientpath.Entry{IP: a.IP, Own: netip.MustParseAddr("192.0.2.1"), Serves: ports[1:], Worked: ports, Held: &clientpath.Held{Ports: ports}}
+		world.Reports["n3"].Entries[a.ID] = clientpath.Entry{IP: a.IP, Own: netip.MustParseAddr("192.0.2.3"), Serves: ports[1:], Worked: ports}
 		fmt.Fprintf(&script, "address add %s/24 dev eth0\n", a.IP)
 	}
 	w.there(func() { w.sh("echo '" + script.String() + "' | ip -batch -") })
