@@ -49,9 +49,8 @@ type stalls struct {
 	mute map[netip.AddrPort]bool
 }
 
-// next returns the state after another list. While a service answers anybody, only a client that gets answers
-// from it counts, so that forged addresses do not. Otherwise all do but the nodes, whose probes
-// a firewall may drop, or which may be answered past the director.
+// next returns the state after another list. Only a client that gets answers from the service counts,
+// so neither forged addresses and port scans do, nor a node whose probes cannot return through the director.
 func (s stalls) next(table ipvs.Table, list []ipvs.Connection, nodes []netip.Addr) stalls {
 	type visitor struct {
 		virtual netip.AddrPort
@@ -68,6 +67,8 @@ func (s stalls) next(table ipvs.Table, list []ipvs.Connection, nodes []netip.Add
 		switch {
 		case c.Protocol != string(ipvs.TCP) || c.Client.Port() == 0:
 			continue
+		case c.State == "SYN_RECV" && slices.Contains(nodes, c.Client.Addr()):
+			continue // in IPVS, the RST of a probe that was answered does not end that state
 		case c.State == "SYN_SENT" || c.State == "SYN_RECV":
 			if p = opening; s.flows[f] == opening || s.flows[f] == hanging {
 				p = hanging
@@ -76,7 +77,7 @@ func (s stalls) next(table ipvs.Table, list []ipvs.Connection, nodes []netip.Add
 			p = reset
 		}
 		if out.flows[f] = p; p >= reset {
-			answered[visitor{c.Virtual, c.Client.Addr()}], answered[visitor{virtual: c.Virtual}] = true, true
+			answered[visitor{c.Virtual, c.Client.Addr()}] = true
 		}
 	}
 	waiting := map[flow]bool{} // without the client's port
@@ -85,8 +86,7 @@ func (s stalls) next(table ipvs.Table, list []ipvs.Connection, nodes []netip.Add
 			if _, known := out.hung[f.leg]; !known {
 				out.hung[f.leg] = s.hung[f.leg]
 			}
-			counts := answered[visitor{f.virtual, f.client.Addr()}] || !answered[visitor{virtual: f.virtual}] && !slices.Contains(nodes, f.client.Addr())
-			if waiting[flow{f.leg, netip.AddrPortFrom(f.client.Addr(), 0)}] = true; s.flows[f] == opening && counts {
+			if waiting[flow{f.leg, netip.AddrPortFrom(f.client.Addr(), 0)}] = true; s.flows[f] == opening && answered[visitor{f.virtual, f.client.Addr()}] {
 				out.hung[f.leg]++
 			}
 		}

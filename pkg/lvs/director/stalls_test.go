@@ -12,16 +12,15 @@ import (
 func TestServerThatCompletesNoConnection(t *testing.T) {
 	// A word is CLIENT:PORT>SERVER=STATE, with the last bytes of the addresses.
 	const hang, other = " 7:1>1=SYN_RECV 7:2>1=SYN_SENT 7:3>1=SYN_RECV", " 7:9>2=TIME_WAIT"
-	const probes = " 2:1>1=SYN_SENT 2:2>1=SYN_SENT 2:3>1=SYN_SENT"
+	const probes = " 2:1>1=SYN_RECV 2:2>1=SYN_RECV 2:3>1=SYN_RECV 2:9>2=TIME_WAIT"
 	const old = " 7:8>1=ESTABLISHED"
 	for name, c := range map[string]struct {
 		lists []string
 		want  bool
 	}{
 		"it has lost its route":            {[]string{old + other, old + other + hang, old + other + hang}, true},
-		"it has never answered":            {[]string{hang, hang}, true},
-		"but only a node has asked":        {[]string{probes, probes}, false},
-		"until it is repaired":             {[]string{hang, hang, hang + " 7:4>1=ESTABLISHED"}, false},
+		"a port scan of an idle service":   {[]string{hang, hang}, false},
+		"a node is a client too":           {[]string{probes, probes}, false},
 		"it stays so":                      {[]string{other + hang, other + hang, other + hang}, true},
 		"handshakes under way":             {[]string{other, other + hang}, false},
 		"it completes others":              {[]string{other + hang, other + hang + " 8:1>1=ESTABLISHED"}, false},
