@@ -51,10 +51,10 @@ func ipFrame(mac [6]byte, from, to netip.Addr, protocol byte, payload []byte, su
 	return frame{unix.ETH_P_IP, mac, data}
 }
 
-// segment makes a SYN or an RST. A SYN names a segment size, without which firewalls take it for forged.
-func segment(mac [6]byte, from, to netip.AddrPort, sequence uint32, flags byte) frame {
+// segment makes a SYN, an RST or an ACK. A SYN names a segment size, without which firewalls take it for forged.
+func segment(mac [6]byte, from, to netip.AddrPort, sequence, ack uint32, flags byte) frame {
 	b := order.AppendUint32(order.AppendUint16(order.AppendUint16(make([]byte, 0, 24), from.Port()), to.Port()), sequence)
-	b = append(b, 0, 0, 0, 0, 5<<4, flags, 0xfa, 0xf0, 0, 0, 0, 0)
+	b = append(order.AppendUint32(b, ack), 5<<4, flags, 0xfa, 0xf0, 0, 0, 0, 0)
 	if flags == flagSYN {
 		b = order.AppendUint16(append(b, 2, 4), 1220)
 		b[12] = 6 << 4
@@ -81,9 +81,9 @@ func solicitation(link clientpath.Link, ip netip.Addr, mac [6]byte) frame {
 
 // reply is an answer: from a TCP port, or with port 0 from a neighbor.
 type reply struct {
-	from, to netip.AddrPort
-	flags    byte
-	ack      uint32
+	from, to      netip.AddrPort
+	flags         byte
+	sequence, ack uint32
 }
 
 func parse(protocol uint16, b []byte) (r reply, ok bool) {
@@ -102,7 +102,7 @@ func parse(protocol uint16, b []byte) (r reply, ok bool) {
 	case next == unix.IPPROTO_ICMPV6 && len(b) >= 24 && b[0] == advertisement:
 		return reply{from: netip.AddrPortFrom(netip.AddrFrom16([16]byte(b[8:])), 0)}, true
 	case next == unix.IPPROTO_TCP && len(b) >= 20 && order.Uint16(b) != 0:
-		return reply{netip.AddrPortFrom(from, order.Uint16(b)), netip.AddrPortFrom(to, order.Uint16(b[2:])), b[13], order.Uint32(b[8:])}, true
+		return reply{netip.AddrPortFrom(from, order.Uint16(b)), netip.AddrPortFrom(to, order.Uint16(b[2:])), b[13], order.Uint32(b[4:]), order.Uint32(b[8:])}, true
 	}
 	return r, false
 }

@@ -219,7 +219,7 @@ func (r *round) try(first bool) error {
 func (r *round) knock(h *host) {
 	for _, port := range h.Ports {
 		if h.Answers[port] != clientpath.Open {
-			r.send(h.Link, segment(h.mac, netip.AddrPortFrom(h.Link.Own.Addr(), r.source), netip.AddrPortFrom(h.IP, port), r.sequence, flagSYN))
+			r.send(h.Link, segment(h.mac, netip.AddrPortFrom(h.Link.Own.Addr(), r.source), netip.AddrPortFrom(h.IP, port), r.sequence, 0, flagSYN))
 		}
 	}
 }
@@ -265,7 +265,13 @@ func (r *round) take(reply reply, index int, mac [6]byte) {
 	case reply.ack != r.sequence+1 || !slices.Contains(h.Ports, port):
 	case reply.flags&(flagSYN|flagACK|flagRST) == flagSYN|flagACK:
 		h.Answers[port] = clientpath.Open
-		r.send(h.Link, segment(h.mac, reply.to, reply.from, reply.ack, flagRST))
+		reset := segment(h.mac, reply.to, reply.from, reply.ack, 0, flagRST)
+		if r.send(h.Link, reset); h.Directed {
+			// IPVS ignores an RST before the first ACK, and would count an active connection for a minute.
+			// The server has forgotten the handshake by now.
+			r.send(h.Link, segment(h.mac, reply.to, reply.from, reply.ack, reply.sequence+1, flagACK))
+			r.send(h.Link, reset)
+		}
 	case reply.flags&flagRST != 0:
 		h.Answers[port] = cmp.Or(h.Answers[port], clientpath.Refused)
 	}

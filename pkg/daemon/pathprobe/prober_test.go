@@ -77,7 +77,7 @@ func (w *wire) question(address, witness string, ports ...uint16) clientpath.Que
 	if i < 0 {
 		w.Fatalf("no link to %s in %v", ip, links)
 	}
-	return clientpath.Question{Target: clientpath.Target{IP: ip}, Link: links[i], Ports: ports, Witnesses: []netip.Addr{netip.MustParseAddr(witness)}}
+	return clientpath.Question{Target: clientpath.Target{IP: ip}, Link: links[i], Ports: ports, Directed: ip.Is4(), Witnesses: []netip.Addr{netip.MustParseAddr(witness)}}
 }
 
 func TestAnswers(t *testing.T) {
@@ -229,7 +229,7 @@ func BenchmarkRound(b *testing.B) {
 
 func FuzzParse(f *testing.F) {
 	for _, ends := range [][2]string{{"192.0.2.1:80", "192.0.2.2:40000"}, {"[2001:db8::1]:80", "[2001:db8::2]:40000"}} {
-		p := segment([6]byte{}, netip.MustParseAddrPort(ends[0]), netip.MustParseAddrPort(ends[1]), 1, flagSYN)
+		p := segment([6]byte{}, netip.MustParseAddrPort(ends[0]), netip.MustParseAddrPort(ends[1]), 1, 0, flagSYN)
 		if f.Add(p.protocol, p.data); uint64(len(p.data)) != clientpath.SYNSize(netip.MustParseAddrPort(ends[0]).Addr()) {
 			f.Errorf("directors would take a SYN of %d bytes for a client's", len(p.data))
 		}

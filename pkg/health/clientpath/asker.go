@@ -34,6 +34,8 @@ type Question struct {
 	Target
 	Link  Link
 	Ports []uint16
+	// Directed tells that a director passes the packets on.
+	Directed bool
 	// Witnesses tell an address that is absent from a network that this node does not hear.
 	Witnesses []netip.Addr
 	// Answers are filled in by whoever sends the packets.
@@ -132,6 +134,9 @@ func (m *Machine) Questions(w *World, full bool) (out []Question) {
 				ports = []uint16{Neighbor}
 			}
 			want(Target{a.Holder, a.IP}, link, ports, holder.Worked, false)
+			if i, asked := index[Target{a.Holder, a.IP}]; asked {
+				out[i].Directed = len(h.Reals) > 0
+			}
 		} else if s := m.states[a.ID]; s != nil {
 			holder = s.Entry
 		}

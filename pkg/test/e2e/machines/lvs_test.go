@@ -55,7 +55,7 @@ func newLVSSite(t *testing.T) *lvsSite {
 	for _, name := range []string{"n1", "n2", "arbiter"} {
 		s.write(name, "/etc/ha.d/authkeys", authkeys)
 		s.write(name, "/etc/ha.d/ha.cf", fmt.Sprintf("node n1 n2\narbiter arbiter\nucast eth2 10.0.1.1\nucast eth2 10.0.1.2\nucast eth2 10.0.1.3\n"+
-			"keepalive %dms\ndeadtime %dms\ninitdead %dms\ncrm yes\n", ms/10, ms, 2*ms))
+			"keepalive %dms\ndeadtime %dms\ninitdead %dms\ncrm yes\nmetrics 0.0.0.0:9664\n", ms/10, ms, 2*ms))
 	}
 	s.background("arbiter", "/lab/bin/quorate", "arbiter")
 	for _, n := range []string{"1", "2"} {
@@ -138,6 +138,21 @@ func TestVirtualServices(t *testing.T) {
 		}
 		if out, code := s.run(s.at, "quorate", "lvs", "drain", "echo", "10.0.0.12", "--wait", "--timeout", "5s"); code != 124 {
 			t.Errorf("a drain does not wait for open connections: %s", out)
+		}
+	})
+	s.step("probes, counters and a server without a way back", func() {
+		s.says(s.at, `"verified"`, "quorate", "status", "--json")
+		s.until("counted answers", func() (bool, string) {
+			out, _ := s.run("client", "curl", "-sm", "20", "192.0.2."+owner[1:]+":9664/metrics")
+			return regexp.MustCompile(`real_server_out_bytes_total\{.*"web"\} [1-9]`).MatchString(out), out
+		})
+		s.ok("web1", "sh", "-ec", "ip address add 10.0.0.21/24 dev eth1; ip rule add blackhole from 10.0.0.21 to 192.0.2.0/24")
+		s.lvs("add mute 192.0.2.10:81 --real 10.0.0.21:80 --check-timeout 10s")
+		s.ok("client", "sh", "-c", "for i in 1 2 3; do curl -sm 1 192.0.2.10:81 || :; done")
+		s.says(s.at, "10.0.0.21:80 passes its check, but completes no connection", "quorate", "status")
+		s.lvs("remove mute")
+		if out := s.ok(owner, "cat", "/proc/net/ip_vs_conn"); len(regexp.MustCompile(` C000020A 0007 .* SYN_RECV`).FindAllString(out, -1)) > 9 {
+			t.Errorf("probes count as active connections:\n%s", out)
 		}
 	})
 	s.step("connections and the drain outlast a crash", func() {
