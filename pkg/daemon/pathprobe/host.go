@@ -71,29 +71,50 @@ const (
 
 // eachSocket visits the sockets in some states. A kernel without IPv6 has none of that family.
 func eachSocket(states uint32, visit func(socket)) {
-	const size, v6Only = 72, 11 // of struct inet_diag_msg; INET_DIAG_SKV6ONLY
-	for family, length := range map[byte]int{unix.AF_INET: net.IPv4len, unix.AF_INET6: net.IPv6len} {
+	for _, family := range []byte{unix.AF_INET, unix.AF_INET6} {
 		body := make([]byte, 56) // struct inet_diag_req_v2
 		body[0], body[1] = family, unix.IPPROTO_TCP
 		binary.NativeEndian.PutUint32(body[4:], states)
 		request := nl.NewNetlinkRequest(nl.SOCK_DIAG_BY_FAMILY, unix.NLM_F_DUMP)
 		request.AddRawData(body)
 		_ = request.ExecuteIter(unix.NETLINK_INET_DIAG, nl.SOCK_DIAG_BY_FAMILY, func(m []byte) bool {
-			if len(m) < size {
-				return true
-			}
-			end := func(ip, port []byte) netip.AddrPort {
-				a, _ := netip.AddrFromSlice(ip[:length])
-				return netip.AddrPortFrom(a.Unmap(), order.Uint16(port))
-			}
-			s := socket{local: end(m[8:], m[4:]), remote: end(m[24:], m[6:]), inode: binary.NativeEndian.Uint32(m[68:])}
-			attrs, _ := nl.ParseRouteAttr(m[size:])
-			for _, a := range attrs {
-				s.v6Only = s.v6Only || a.Attr.Type == v6Only && len(a.Value) > 0 && a.Value[0] != 0
-			}
-			visit(s)
+			visitMessage(m, visit)
 			return true
 		})
+	}
+}
+
+func visitMessage(m []byte, visit func(socket)) {
+	const size, v6Only = 72, 11 // of struct inet_diag_msg; INET_DIAG_SKV6ONLY
+	if len(m) < size {
+		return
+	}
+	end := func(ip, port []byte) netip.AddrPort {
+		a := netip.AddrFrom16([16]byte(ip)).Unmap()
+		if m[0] == unix.AF_INET {
+			a = netip.AddrFrom4([4]byte(ip))
+		}
+		return netip.AddrPortFrom(a, order.Uint16(port))
+	}
+	s := socket{local: end(m[8:], m[4:]), remote: end(m[24:], m[6:]), inode: binary.NativeEndian.Uint32(m[68:])}
+	attrs, _ := nl.ParseRouteAttr(m[size:])
+	for _, a := range attrs {
+		s.v6Only = s.v6Only || a.Attr.Type == v6Only && len(a.Value) > 0 && a.Value[0] != 0
+	}
+	visit(s)
+}
+
+// eachClosed visits the sockets whose end the kernel has announced since the last call. It announces none that was half open.
+func eachClosed(news *nl.NetlinkSocket, visit func(socket)) {
+	const most = 4096 // a busy server closes them faster than they are read
+	buffer := make([]byte, 4096)
+	for range most {
+		n, _, err := unix.Recvfrom(news.GetFd(), buffer, unix.MSG_DONTWAIT)
+		if err == nil && n > unix.NLMSG_HDRLEN {
+			visitMessage(buffer[unix.NLMSG_HDRLEN:n], visit)
+		} else if err != unix.ENOBUFS { // that only says that some were lost
+			return
+		}
 	}
 }
 
@@ -107,7 +128,9 @@ type Sockets struct {
 	stopped map[int]bool
 	// nextSearch keeps the searches through all processes to a five-hundredth of the time.
 	nextSearch time.Time
-	clients    map[netip.AddrPort]map[netip.AddrPort]bool
+	// clients are the connections that are known at each port in doubt. Meanwhile, closed tells of those that end.
+	clients map[netip.AddrPort]map[netip.AddrPort]bool
+	closed  *nl.NetlinkSocket
 }
 
 // descriptor is a link below a process's directory, and its target.
@@ -184,24 +207,41 @@ func search(links map[string]netip.AddrPort) (map[netip.AddrPort][]clientpath.Pr
 }
 
 // Reached returns those of some ports to which another machine has connected since the last call that named them.
+// A short connection that the client has closed leaves no socket behind, so it is known only by its end.
 func (s *Sockets) Reached(ports []netip.AddrPort, links []clientpath.Link) map[netip.AddrPort]bool {
 	before := s.clients
 	if s.clients = nil; len(ports) == 0 {
+		if s.closed != nil {
+			s.closed.Close()
+			s.closed = nil
+		}
 		return nil
 	}
 	s.clients = map[netip.AddrPort]map[netip.AddrPort]bool{}
 	for _, at := range ports {
-		s.clients[at] = map[netip.AddrPort]bool{}
+		if s.clients[at] = before[at]; before[at] == nil {
+			s.clients[at] = map[netip.AddrPort]bool{}
+		}
 	}
 	out := map[netip.AddrPort]bool{}
-	eachSocket(connected, func(c socket) {
+	note := func(c socket) {
 		from := c.remote.Addr()
-		if s.clients[c.local] == nil || from == c.local.Addr() || from.IsLoopback() || slices.ContainsFunc(links, func(l clientpath.Link) bool { return l.Own.Addr() == from }) {
+		if s.clients[c.local] == nil || c.remote.Port() == 0 || from == c.local.Addr() || from.IsLoopback() || slices.ContainsFunc(links, func(l clientpath.Link) bool { return l.Own.Addr() == from }) {
 			return
 		}
-		if s.clients[c.local][c.remote] = true; before[c.local] != nil && !before[c.local][c.remote] {
+		if before[c.local] != nil && !before[c.local][c.remote] {
 			out[c.local] = true
 		}
-	})
+		s.clients[c.local][c.remote] = true
+	}
+	// The list comes first, so that the end of an older connection does not pass for a new one.
+	if eachSocket(connected, note); s.closed != nil {
+		eachClosed(s.closed, note)
+	} else if news, err := nl.Subscribe(unix.NETLINK_INET_DIAG, tcp4Destroyed, tcp6Destroyed); err == nil {
+		s.closed = news
+	}
 	return out
 }
+
+// SKNLGRP_INET_TCP_DESTROY and SKNLGRP_INET6_TCP_DESTROY
+const tcp4Destroyed, tcp6Destroyed = 1, 3

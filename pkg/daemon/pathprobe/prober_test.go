@@ -146,6 +146,50 @@ func TestSockets(t *testing.T) {
 	})
 }
 
+// A client that closes first leaves nothing in the server's list of sockets.
+func TestShortConnections(t *testing.T) {
+	w := newWire(t)
+	l := w.listen()
+	var s Sockets
+	defer s.Reached(nil, nil)
+	for _, address := range []string{"192.0.2.1:80", "[2001:db8::1]:80"} {
+		at := []netip.AddrPort{netip.MustParseAddrPort(address)}
+		connect := func() (end func()) {
+			client, err := net.Dial("tcp", address)
+			if err != nil {
+				t.Fatal(err)
+			}
+			server, err := l.Accept()
+			if err != nil {
+				t.Fatal(err)
+			}
+			return func() {
+				client.Close()
+				_, _ = server.Read(make([]byte, 1))
+				server.Close()
+			}
+		}
+		reached := func(within time.Duration) (ok bool) {
+			for end := time.Now().Add(within); !ok && time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
+				w.there(func() { ok = s.Reached(at, nil)[at[0]] })
+			}
+			return ok
+		}
+		end := connect()
+		w.there(func() { s.Reached(at, nil) })
+		end()
+		if err := new(Prober).Ask([]clientpath.Question{w.question(at[0].Addr().String(), at[0].Addr().String(), 80)}); err != nil {
+			t.Fatal(err)
+		}
+		if reached(200 * time.Millisecond) {
+			t.Errorf("%s: a probe, or the end of an old connection, counts as a client", address)
+		}
+		if connect()(); !reached(20 * time.Second) {
+			t.Errorf("%s: a short connection does not count", address)
+		}
+	}
+}
+
 // The socket passes from one process to the next, as in a reload of HAProxy.
 func TestStoppedServer(t *testing.T) {
 	l, err := net.ListenTCP("tcp", net.TCPAddrFromAddrPort(netip.MustParseAddrPort("127.0.0.1:0")))
