@@ -47,6 +47,8 @@ type tenure struct {
 	// worked are the ports that have answered in this time, and failing since when others have not.
 	worked  map[uint16]bool
 	failing map[uint16]time.Time
+	// shared is when a fault last left no node to go to.
+	shared time.Time
 }
 
 // New returns a machine that goes on from the last report of an earlier daemon.
@@ -255,6 +257,10 @@ func (s *state) leave(self string, a Address, all Reports, now time.Time) *Left 
 		}
 	}
 	if left.To == nil {
+		s.tenure.shared = now
+	}
+	// What all nodes had is usually repaired on all at once, and the news of another's repair may come first.
+	if now.Sub(s.tenure.shared) <= misses*Interval {
 		return nil
 	}
 	return left

@@ -144,7 +144,15 @@ func TestVerdicts(t *testing.T) {
 		"in a pair":             {2, func(_ *network, n1, _ *node) { drop(n1) }, "n1, n1 silent[80], n2"},
 		"and the next one's":    {3, func(_ *network, n1, n2 *node) { drop(n1); drop(n2) }, "n1, n1 silent[80], n3"},
 		"every firewall":        {3, func(n *network, _, _ *node) { everywhere(n, drop) }, "n1, n1 silent[80]"},
-		"repaired":              {3, func(n *network, n1, _ *node) { drop(n1); n.run(time.Minute); n1.drops = nil }, "n1, n1 silent[80], n2, n1"},
+		"repaired everywhere, the holder last": {3, func(n *network, n1, _ *node) {
+			everywhere(n, drop)
+			n.run(time.Minute)
+			n.nodes[1].drops, n.nodes[2].drops = nil, nil
+			n.run(2 * Interval)
+			n1.drops = nil
+		}, "n1, n1 silent[80], n1"},
+		"repaired on a standby alone": {3, func(n *network, _, n2 *node) { everywhere(n, drop); n.run(time.Minute); n2.drops = nil }, "n1, n1 silent[80], n2"},
+		"repaired":                    {3, func(n *network, n1, _ *node) { drop(n1); n.run(time.Minute); n1.drops = nil }, "n1, n1 silent[80], n2, n1"},
 		"a rule for the address alone, so that no probe shows a repair": {3, func(_ *network, n1, _ *node) { drop(n1); n1.onlyVIP = true }, "n1, n1 silent[80], n2"},
 		"that rule everywhere": {3, func(n *network, _, _ *node) { everywhere(n, func(x *node) { drop(x); x.onlyVIP = true }) }, "n1, n1 silent[80], n2, n2 silent[80]"},
 		"retry": {3, func(n *network, _, _ *node) {
