@@ -24,6 +24,9 @@ func Process(name string) error {
 		age = oldest(name)
 	}
 	if age < settled {
+		if slices.ContainsFunc(procfs.Stats(), func(p procfs.Stat) bool { return p.State == "T" && isNamed(p, name) }) {
+			return fmt.Errorf("the process %s is stopped by a signal; kill -CONT continues it", name)
+		}
 		return fmt.Errorf("no process %s is running", name)
 	}
 	return nil
@@ -32,7 +35,7 @@ func Process(name string) error {
 // oldest returns the age of the oldest such process, or 0.
 func oldest(name string) (age time.Duration) {
 	for _, p := range procfs.Stats() {
-		if !isAtWork(p, name) {
+		if p.State == "Z" || p.State == "T" || !isNamed(p, name) {
 			continue
 		}
 		if began, ok := procfs.Began(p.PID); ok {
@@ -42,8 +45,8 @@ func oldest(name string) (age time.Duration) {
 	return age
 }
 
-func isAtWork(p procfs.Stat, name string) bool {
-	if p.State == "Z" || p.State == "T" || p.Name != name[:min(len(name), commLength)] {
+func isNamed(p procfs.Stat, name string) bool {
+	if p.Name != name[:min(len(name), commLength)] {
 		return false
 	}
 	// The rest of a long name is in the command line: first, or after the interpreter of a script.

@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -42,6 +43,9 @@ func TestProcess(t *testing.T) {
 				t.Fatal(err)
 			}
 			becomes(step.signal.String(), step.passes)
+			if err := Process(name); strings.Contains(fmt.Sprint(err), "stopped by a signal") != (step.signal == syscall.SIGSTOP) {
+				t.Errorf("%s: %v", step.signal, err)
+			}
 		}
 		_ = c.Wait() // it was killed
 	}
