@@ -14,6 +14,8 @@ var (
 	RealServerStalls = balancingFault.variant(Kind{cause: "real-server-stalls", level: Down, meaning: "a real server passes its check, but the connections that it is given hang",
 		args: "service server", object: "server", text: "$service: real server $server passes its check, but completes no connection of a client",
 		remedy: "check its route to the clients (with NAT, through the director), its firewall and the director's and, with direct routing, its virtual address; until then: quorate lvs drain $service $server"})
+	AllServersStall = RealServerStalls.variant(Kind{args: "service server node",
+		remedy: "no server of $service does, so first check the firewall of the director $node, also for forwarded packets; then the servers' route to the clients (with NAT, through the director) and, with direct routing, their virtual address"})
 	DirectorFault = balancingFault.variant(Kind{cause: "director", level: Degraded, meaning: "a director has a fault, cannot forward, or is unfit for an address",
 		args: "node fault", text: "director $node: $fault"})
 	DirectorUnfit = DirectorFault.variant(Kind{args: "service node why", text: "$service: $node is unfit for the address: $why"})

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/quorate/quorate/cib"
@@ -73,4 +74,15 @@ func FuzzRead(f *testing.F) {
 		}
 		ReportLines(reports)
 	})
+}
+
+func TestDrainIsAdvisedOnlyWhileAnotherServerAnswers(t *testing.T) {
+	for _, both := range []bool{false, true} {
+		r := director("n1", Up)
+		r.Services[0].Servers = []ServerReport{{Address: "10.0.0.1:80", State: Up, Weight: 1, Stalled: true}, {Address: "10.0.0.2:80", State: Up, Weight: 1, Stalled: both}}
+		found := Findings([]Report{r})
+		if len(found) == 0 || !found[0].Is(finding.RealServerStalls) || strings.Contains(found[0].Remedy, "lvs drain") == both || strings.Contains(found[0].Remedy, "director n1") != both {
+			t.Errorf("both stall: %v: %+v", both, found)
+		}
+	}
 }

@@ -72,8 +72,12 @@ func serviceFindings(views []View) (out finding.List) {
 		}
 	}
 	for _, v := range views {
+		// Draining helps only while another server answers.
+		all := !slices.ContainsFunc(v.Servers, func(r ServerReport) bool { return r.State == Up && r.Weight > 0 && !r.Stalled })
 		for _, r := range v.Servers {
-			if r.Stalled {
+			if r.Stalled && all {
+				out.Add(finding.AllServersStall, name, r.Address, v.Node)
+			} else if r.Stalled {
 				out.Add(finding.RealServerStalls, name, r.Address)
 			}
 		}

@@ -313,7 +313,7 @@ func countServers(directors []lvs.Report, of func(lvs.ServiceReport) bool) (up, 
 			}
 			for _, s := range service.Servers {
 				key := service.Key() + " " + s.Address
-				if all[key] = true; s.State != lvs.Up {
+				if all[key] = true; s.State != lvs.Up || s.Stalled {
 					notUp[key] = true
 				}
 			}

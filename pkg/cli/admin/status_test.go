@@ -61,3 +61,10 @@ func TestNoResourcesNeedsQuorum(t *testing.T) {
 		}
 	}
 }
+
+func TestStalledServerIsNotUp(t *testing.T) {
+	directors := []lvs.Report{{Services: []lvs.ServiceReport{{Servers: []lvs.ServerReport{{Address: "a", State: lvs.Up, Stalled: true}, {Address: "b", State: lvs.Up}}}}}}
+	if up, total := countServers(directors, func(lvs.ServiceReport) bool { return true }); up != 1 || total != 2 {
+		t.Errorf("%d of %d up", up, total)
+	}
+}
