@@ -128,7 +128,7 @@ func nodeChanges(was, is *summary) (modes, attributes []string) {
 			case n.checks[name].Kind != "":
 				attributes = append(attributes, mask.Masker{}.Text(n.checks[name].Sentence(" on "+n.name)))
 			case name == pengine.NoPathAttribute:
-				attributes = append(attributes, "clients got no answer from "+n.name+" at a floating address")
+				attributes = append(attributes, "clients got no answer from "+n.name+" at a floating address, which counts as down until it answers again")
 			case name == "shutdown":
 				attributes = append(attributes, n.name+" is shutting down")
 			default:
