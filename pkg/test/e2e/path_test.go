@@ -59,6 +59,8 @@ quorate resource add frozen IPaddr2 ip=192.0.2.41 --check 'tcp port=8081 interva
 		serve("n1", w.name, netip.AddrPortFrom(netip.MustParseAddr(w.address), 80).String()+" backlog=1")
 		m.script("n1", fmt.Sprintf("quorate resource add %s IPaddr2 ip=%s --prefer n1 --no-wait", w.name, w.address))
 	}
+	serve("n1", "restricted", "192.0.2.30:80")
+	m.script("n1", "quorate resource add restricted IPaddr2 ip=192.0.2.30 --prefer n1 --no-wait")
 	for i, reals := range []string{"10.0.0.11", "10.0.0.12", "10.0.0.13 --real 10.0.0.14"} {
 		m.script("n1", fmt.Sprintf("quorate lvs add %s %s:80 --real %s --gateway 10.0.0.254", ways[9+i].name, ways[9+i].address, reals))
 	}
@@ -93,6 +95,16 @@ quorate resource add frozen IPaddr2 ip=192.0.2.41 --check 'tcp port=8081 interva
 	})
 	m.script("n1", "! grep client /run/dropped.log")
 
+	// A firewall that admits only clients is no fault, though curl closes first and so leaves no socket on the server.
+	restricted := func(want health.PathState) (bool, string) {
+		r, text := status()
+		return slices.ContainsFunc(r.Resources, func(x health.Resource) bool {
+			return x.ID == "restricted" && x.Path != nil && x.Path.State == want && len(x.Path.Ports) == 1
+		}), text
+	}
+	m.until("a verified path", func() (bool, string) { return restricted(health.Verified) })
+	m.script("n1", rule+"input ip daddr 192.0.2.30 ip saddr 192.0.2.1-192.0.2.3 tcp dport 80 drop")
+
 	for _, w := range ways {
 		m.script(w.place, w.breaks)
 	}
@@ -103,6 +115,11 @@ quorate resource add frozen IPaddr2 ip=192.0.2.41 --check 'tcp port=8081 interva
 			return f.Subject == name && f.Is(finding.PathSilent, finding.PathRefused, finding.PathAbsent, finding.PathHangs, finding.RealServerStalls) && r.State == finding.Down ||
 				name == "moves" && f.Cause == finding.PortBlocked || name == "frozen" && f.Cause == finding.ServerStopped
 		})
+	})
+	m.until("down without a client", func() (bool, string) { return restricted(health.PathDown) })
+	m.until("a short connection that counts", func() (bool, string) {
+		m.script("outside", "curl -sm10 192.0.2.30")
+		return restricted(health.NotVerified)
 	})
 	m.ownedByOther(netip.MustParseAddr("192.0.2.40"), "n1")
 	m.ownedByOther(netip.MustParseAddr("192.0.2.41"), "n1")
