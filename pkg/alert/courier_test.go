@@ -246,7 +246,6 @@ func TestHealthIsToldOnceItSettles(t *testing.T) {
 	silent := finding.List{finding.PathSilent.New("vip", "n1", "192.0.2.10", "80")}
 	expect("a short outage that the probes have confirmed", look(silent, nil, nil, nil), finding.Down, finding.Healthy)
 	expect("other faults beside it settle", look(silent, slices.Concat(silent, lost("n2", "")), silent, nil, silent, nil, nil, nil), finding.Down, finding.Healthy)
-	expect("a port that is given up", look(finding.List{finding.PathRefused.New("vip", "n1", "192.0.2.10", "80")}, nil))
 	expect("flapping", look(slices.Repeat([]finding.List{down, lost("n2", "")}, 7)...), finding.Down)
 }
 

@@ -55,13 +55,7 @@ type Watch struct {
 	seen    string
 	since   time.Time // when seen was first seen
 	differs time.Time // since when the health has not been the one told; zero if it is
-	outages string    // the digest of those in the last message
-}
-
-// outages returns the faults that the probes have already confirmed for some seconds, and that are no step of a failover.
-// A port that refuses connections may be given up on purpose, which takes the administrator a command more.
-func outages(faults finding.List) finding.List {
-	return slices.DeleteFunc(slices.Clone(faults), func(f finding.Finding) bool { return !f.Is(finding.PathSilent, finding.PathAbsent, finding.PathHangs) })
+	outages outages
 }
 
 // Pending reports whether a change waits to settle.
@@ -71,9 +65,9 @@ func (w *Watch) Pending() bool { return !w.differs.IsZero() }
 // and what has then been told.
 func (w *Watch) Observe(cluster string, told Health, found finding.List, now time.Time) (*Message, Health) {
 	wrong := faults(found)
-	is, out := digest(wrong), digest(outages(wrong))
+	is, urgent := digest(wrong), w.outages.look(wrong, now)
 	if is == told.Digest {
-		*w = Watch{outages: out}
+		*w = Watch{outages: w.outages}
 		return nil, told
 	}
 	if !w.Pending() {
@@ -81,12 +75,12 @@ func (w *Watch) Observe(cluster string, told Health, found finding.List, now tim
 	} else if is != w.seen {
 		w.seen, w.since = is, now
 	}
-	if urgent := out != "" && out != w.outages; !urgent && now.Sub(w.since) < Settle && now.Sub(w.differs) < restless {
+	if !urgent && now.Sub(w.since) < Settle && now.Sub(w.differs) < restless {
 		return nil, told
 	}
 	told = Health{Serial: told.Serial + 1, Digest: is}
 	since := w.since
-	*w = Watch{outages: out}
+	*w = Watch{outages: w.outages}
 	return ofHealth(cluster, told, found, since, now), told
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/pkg/daemon/apiserver"
 	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/health/events"
 	"github.com/quorate/quorate/pkg/sys/atomicfile"
 	"github.com/quorate/quorate/pkg/sys/bounded"
 )
@@ -68,7 +69,7 @@ func (n *notifier) exchange(nodes []string, news healthNews) bool {
 }
 
 // watchHealth posts the changes of the cluster's health.
-func (n *notifier) watchHealth(verdict func(context.Context) (*health.Report, error)) {
+func (n *notifier) watchHealth(verdict func(context.Context) (*health.Report, error), log *events.Log) {
 	path := filepath.Join(n.d.opts.StateDir, toldFile)
 	var stored alert.Health
 	if text, err := bounded.ReadFile(path, bounded.State); err == nil && json.Unmarshal(text, &stored) == nil {
@@ -78,7 +79,7 @@ func (n *notifier) watchHealth(verdict func(context.Context) (*health.Report, er
 	for {
 		var again <-chan time.Time
 		if len(n.config.Load().targets) > 0 {
-			n.judge(&watch, verdict)
+			n.judge(&watch, verdict, log)
 			if told := n.learn(stored); told != stored {
 				if err := atomicfile.Durable(path, apiserver.JSON(told, nil).Data, 0o600); err != nil {
 					n.d.log.Warn(fmt.Sprintf("the last alert about health may be sent again after a restart: %v", err))
@@ -91,6 +92,8 @@ func (n *notifier) watchHealth(verdict func(context.Context) (*health.Report, er
 			again = time.After(judgeEvery)
 			select {
 			case <-time.After(judgeSoon):
+			case <-n.hurry:
+				continue
 			case <-n.life.Done():
 			}
 		}
@@ -98,13 +101,14 @@ func (n *notifier) watchHealth(verdict func(context.Context) (*health.Report, er
 		case <-n.life.Done():
 			return
 		case <-n.rejudge:
+		case <-n.hurry:
 		case <-again:
 		}
 	}
 }
 
 // judge looks at the health, unless a node with a lower name does.
-func (n *notifier) judge(watch *alert.Watch, verdict func(context.Context) (*health.Report, error)) {
+func (n *notifier) judge(watch *alert.Watch, verdict func(context.Context) (*health.Report, error), log *events.Log) {
 	d := n.d
 	view, _ := d.cluster.View()
 	members := memberNames(view)
@@ -128,6 +132,7 @@ func (n *notifier) judge(watch *alert.Watch, verdict func(context.Context) (*hea
 		found = report.Findings
 	}
 	n.exchange(members, healthNews{})
+	found = watch.WithMissed(found, log.Entries(), time.Now())
 	if m, told := watch.Observe(n.config.Load().cluster, n.learn(alert.Health{}), found, time.Now()); m != nil {
 		n.courier.Post(*m)
 		n.exchange(members, healthNews{Told: told, Message: m})

@@ -39,9 +39,9 @@ type notifier struct {
 	config  atomic.Pointer[alertConfig]
 	// unfit has a finding for each alert that cannot work on this node.
 	unfit atomic.Pointer[finding.List]
-	// recheck and rejudge wake checkAlerts and watchHealth.
-	recheck, rejudge chan struct{}
-	life             context.Context
+	// recheck and rejudge wake checkAlerts and watchHealth. hurry does so without the usual pause.
+	recheck, rejudge, hurry chan struct{}
+	life                    context.Context
 	// reminded belongs to watchHealth.
 	reminded time.Time
 
@@ -56,7 +56,7 @@ type alertConfig struct {
 }
 
 func newNotifier(life context.Context, d *Daemon) *notifier {
-	n := &notifier{d: d, life: life, recheck: make(chan struct{}, 1), rejudge: make(chan struct{}, 1)}
+	n := &notifier{d: d, life: life, recheck: make(chan struct{}, 1), rejudge: make(chan struct{}, 1), hurry: make(chan struct{}, 1)}
 	n.config.Store(new(alertConfig))
 	n.unfit.Store(new(finding.List))
 	n.courier = &alert.Courier{Deliver: n.deliver, Log: d.log,

@@ -70,7 +70,7 @@ func (d *Daemon) startObserver(ctx context.Context, inPlace bool) (context.Conte
 	o.alerts = newNotifier(life, d)
 	o.events.alerts = o.alerts
 	go o.alerts.checkAlerts()
-	go o.alerts.watchHealth(o.verdict)
+	go o.alerts.watchHealth(o.verdict, o.events.log)
 	go d.leaveBeforeShutdown(life, o.shutdown)
 	go o.events.run(life, inPlace)
 	go o.recordFaults()
@@ -79,7 +79,7 @@ func (d *Daemon) startObserver(ctx context.Context, inPlace bool) (context.Conte
 	go o.files.run(life, d)
 	go o.state.run(life, d.opts.StateDir)
 	go d.readiness.run(life, d)
-	go d.paths.run(life, d, func() { notice(o.alerts.rejudge) })
+	go d.paths.run(life, d, func() { notice(o.alerts.hurry) })
 	if address := d.info.conf.Metrics; address != "" {
 		go o.serveMetrics(address)
 	}

@@ -84,7 +84,8 @@ func (p *pathWatch) run(ctx context.Context, d *Daemon, changed func()) {
 			if full {
 				due = time.Now().Add(clientpath.Interval)
 			}
-			if rest = pathShare * p.step(d, root, full); p.noteVerdicts() {
+			// Whoever is told of a change reads the document, so this node's own report must be there.
+			if rest = pathShare * p.step(d, root, full); p.world.Echo == p.published[clientpath.Attribute] && p.noteVerdicts() {
 				changed()
 			}
 			if len(p.world.Addresses) > 0 {

@@ -22,6 +22,8 @@ type World struct {
 	Addresses []Address
 	// Reports are those of the other nodes.
 	Reports Reports
+	// Echo is this node's own value of [Attribute], as far as the document has it yet.
+	Echo string
 
 	Links     []Link
 	Listeners []Listener
@@ -81,6 +83,7 @@ func (w *World) Read(root *cib.Element) {
 		w.virtual = virtuals(lvs.ReadReports(cib.New("cib").WithChild(director)))
 	}
 	values, reports := published(root), Reports{}
+	w.Echo = values[w.Self]
 	delete(values, w.Self)
 	for node, value := range values {
 		if reports[node] = w.Reports[node]; value != w.published[node] {
