@@ -124,7 +124,7 @@ func nodeChanges(was, is *summary) (modes, attributes []string) {
 		}
 		for _, name := range slices.Sorted(maps.Keys(n.attrs)) {
 			switch value := n.attrs[name]; {
-			case value == old.attrs[name], strings.HasPrefix(name, "#"), onlyAvoids(name, value):
+			case value == old.attrs[name], strings.HasPrefix(name, "#"), onlyAvoids(name, old.attrs[name], value):
 			case n.checks[name].Kind != "":
 				attributes = append(attributes, mask.Masker{}.Text(n.checks[name].Sentence(" on "+n.name)))
 			case name == pengine.NoPathAttribute:

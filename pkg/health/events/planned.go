@@ -47,16 +47,18 @@ func evicts(root *cib.Element, was, is *nodeSummary, handedOver func(attribute s
 		return false
 	}
 	for name, value := range is.attrs {
-		if value != was.attrs[name] && value != "ok" && !strings.HasPrefix(name, "#") && !ofDatabase(root, name) && !onlyAvoids(name, value) && !handedOver(name) {
+		if value != was.attrs[name] && value != "ok" && !strings.HasPrefix(name, "#") && !ofDatabase(root, name) && !onlyAvoids(name, was.attrs[name], value) && !handedOver(name) {
 			return true
 		}
 	}
 	return false
 }
 
-// onlyAvoids reports whether an attribute keeps addresses from a node, and takes none away.
-func onlyAvoids(name, value string) bool {
-	return name == pengine.NoPathAttribute && !strings.Contains(value, ":")
+// onlyAvoids reports whether the change of an attribute keeps addresses from a node or lets them return, and takes none away.
+func onlyAvoids(name, was, is string) bool {
+	before := strings.Fields(was)
+	return name == pengine.NoPathAttribute &&
+		!slices.ContainsFunc(strings.Fields(is), func(word string) bool { return strings.Contains(word, ":") && !slices.Contains(before, word) })
 }
 
 // tookOver reports whether a resource, or its promoted role, has gone from a node that is lost to another.

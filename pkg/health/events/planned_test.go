@@ -174,3 +174,14 @@ func TestChecksAreToldInTheUsersWords(t *testing.T) {
 		}
 	}
 }
+
+func TestReturnOfOneAddressIsNoOutageOfAnother(t *testing.T) {
+	for is, want := range map[string]int{"web:": 0, "mail:b vip: web:": 1} {
+		at := func(value string) *summary {
+			return &summary{online: []nodeSummary{{name: "a", attrs: map[string]string{"no-path": value}}}}
+		}
+		if _, causes := nodeChanges(at("vip: web:"), at(is)); len(causes) != want {
+			t.Errorf("%q: %q", is, causes)
+		}
+	}
+}
