@@ -29,9 +29,7 @@ func (s *scheduler) noPathBans(n *node) (bans []softBan) {
 			continue
 		}
 		if !left {
-			if !s.pinned(r, n) {
-				bans = append(bans, softBan{resource: id, node: n.uname, id: worseID, yields: true})
-			}
+			bans = append(bans, s.lastResort(r, n, worseID)...)
 			continue
 		}
 		bans = append(bans, softBan{resource: id, node: n.uname, id: noPathID, evicts: active})
@@ -42,11 +40,4 @@ func (s *scheduler) noPathBans(n *node) (bans []softBan) {
 		}
 	}
 	return bans
-}
-
-// pinned reports whether a move, or a location as strong, sends a resource or one that is colocated with it to a node.
-func (s *scheduler) pinned(r *resource, n *node) bool {
-	return slices.ContainsFunc(s.locations, func(l *location) bool {
-		return l.scoreOn(n) >= Infinity && s.withColocated(map[*resource]bool{r.top(): true})[l.rsc.top()]
-	})
 }

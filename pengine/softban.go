@@ -50,7 +50,7 @@ func newScheduler(root *cib.Element, now time.Time, opts Options) *scheduler {
 func (s *scheduler) softBans() (bans []softBan) {
 	for _, n := range s.nodes {
 		if n.canRun() {
-			bans = slices.Concat(bans, s.directorBans(n), s.notReadyBans(n), s.carrierBans(n), s.noPathBans(n), s.crashBans(n))
+			bans = slices.Concat(bans, s.directorBans(n), s.notReadyBans(n), s.carrierBans(n), s.noPathBans(n), s.obstacleBans(n), s.crashBans(n))
 		}
 	}
 	return slices.Concat(bans, s.staleBans(), s.failedPromotionBans())

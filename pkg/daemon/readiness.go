@@ -159,7 +159,12 @@ func (c *readinessChecker) tellController(d *Daemon) {
 				stale = append(stale, o.Resource)
 			}
 		}
+		ready := c.last.Readiness
 		c.mu.Unlock()
+		if !ready.At.IsZero() { // a restart of the daemon repairs nothing, so its predecessor's result holds until the first round
+			obstacles, tolerated := ready.ForPlacement()
+			d.machine.Obstacles(time.Now(), obstacles, tolerated)
+		}
 		d.machine.RunsOutside(time.Now(), outside)
 		d.machine.NotReplicating(time.Now(), stale)
 	})

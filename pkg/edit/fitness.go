@@ -20,8 +20,8 @@ type arrival struct {
 	replaces bool
 }
 
-// CheckFitness compares a plan with what the nodes have found in their readiness checks, of which the
-// scheduler knows nothing. Every preview uses it. See [Proposal.judge].
+// CheckFitness compares a plan with what the nodes have found in their readiness checks, which the
+// scheduler heeds only while it has a choice. Every preview uses it. See [Proposal.judge].
 func (p *Proposal) CheckFitness(ctx context.Context, c *client.Client) error {
 	planned, err := p.ownArrivals()
 	if err != nil || len(planned) == 0 {

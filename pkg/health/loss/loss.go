@@ -148,7 +148,7 @@ func (c *cluster) lose(n pengine.Node) (Loss, error) {
 	return l, err
 }
 
-// redirect replaces the best destinations by those that the cluster would choose, which knows nothing of the checks.
+// redirect replaces the best destinations by those that the cluster would choose, which avoids only some of the unfit nodes.
 func (c *cluster) redirect(l Loss) error {
 	if c.actual == nil || len(l.Effects) == 0 {
 		return nil

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -105,6 +106,22 @@ func (m mount) isOf(device string) bool {
 		device = resolve(device) // it may be a link to one
 	}
 	return !strings.HasPrefix(device, "/dev/") || resolve(device) == resolve(m.source)
+}
+
+// programsRunnable reports whether a descendant of this process is on a processor or waits for one.
+func programsRunnable() bool {
+	children := map[int][]int{}
+	for _, p := range procfs.Stats() {
+		children[p.PPID] = append(children[p.PPID], p.PID)
+	}
+	for todo := children[os.Getpid()]; len(todo) > 0; todo = todo[1:] {
+		if slices.ContainsFunc(procfs.Threads(todo[0]), func(t procfs.Stat) bool { return t.State == "R" }) {
+			return true
+		}
+		todo = append(todo, children[todo[0]]...)
+		delete(children, todo[0]) // the list is no snapshot, so a reused number could form a loop
+	}
+	return false
 }
 
 // lingers reports whether a process of an earlier round's session is still blocked in the kernel.

@@ -23,7 +23,7 @@ import (
 	"github.com/quorate/quorate/pkg/health/firewall"
 )
 
-// checkTimeout bounds the checks of one resource.
+// checkTimeout is how long the checks of one resource may take before they are suspected of hanging.
 const checkTimeout = 10 * time.Second
 
 // Round is the order for one round of checks.
@@ -201,7 +201,7 @@ func (r *round) deepen(ctx context.Context, due []*check, memory Memory) {
 	}
 	var wg sync.WaitGroup
 	slots := make(chan struct{}, parallel)
-	results := make([]Checked, len(due))
+	results := make([]*Checked, len(due))
 	for i, c := range due {
 		slots <- struct{}{}
 		if ctx.Err() != nil || time.Since(began) > r.Patience || limited && cpuTime()-spent > roundBudget {
@@ -209,42 +209,60 @@ func (r *round) deepen(ctx context.Context, due []*check, memory Memory) {
 			break
 		}
 		wg.Go(func() {
-			results[i] = c.within(ctx, cmp.Or(r.timeout, checkTimeout))
+			results[i] = c.within(ctx, cmp.Or(r.timeout, checkTimeout), began.Add(r.Patience))
 			<-slots
 		})
 	}
 	wg.Wait()
 	taken := r.contested(ctx, due)
 	for i, c := range due {
-		results[i].At, results[i].Found = time.Now().UnixMilli(), append(results[i].Found, taken[c.id]...)
-		memory[c.id] = results[i]
+		m := memory[c.id]
+		if results[i] != nil {
+			m = *results[i]
+			m.Found = append(m.Found, taken[c.id]...)
+		} else if len(m.Obstacles)+len(m.Unchecked) == 0 {
+			m.Unchecked = []finding.Obstacle{{Resource: c.id, Cause: finding.NotYetChecked, Text: "the machine was too busy for its check, which will be repeated"}}
+		}
+		m.At = time.Now().UnixMilli()
+		memory[c.id] = m
 	}
 }
 
-// within runs a deep check, and leaves it behind if it blocks in the kernel.
-func (c *check) within(ctx context.Context, limit time.Duration) Checked {
-	hung := Checked{Digest: c.Digest, Loaded: c.Loaded, Unchecked: []finding.Obstacle{{Resource: c.id, Cause: finding.CheckHangs,
+// within runs a deep check, and leaves it behind if it blocks in the kernel. After the limit, it hangs once none of
+// the programs wants a processor. If they still do at the latest time, the check has shown nothing, and the result is nil.
+func (c *check) within(ctx context.Context, limit time.Duration, latest time.Time) *Checked {
+	const looks, pause = 3, 100 * time.Millisecond
+	hung := &Checked{Digest: c.Digest, Loaded: c.Loaded, Unchecked: []finding.Obstacle{{Resource: c.id, Cause: finding.CheckHangs,
 		Text: fmt.Sprintf("its check did not end within %s", limit), Remedy: "look for a mount, device or name server that does not answer"}}}
 	if hung.Hung, _ = unix.Getsid(0); hung.Hung == 0 {
 		hung.Hung = -1 // the session's leader is outside this PID namespace
 	}
-	ctx, cancel := context.WithTimeout(ctx, limit)
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	done := make(chan struct{})
 	go func() {
 		c.run(ctx)
 		close(done)
 	}()
-	select {
-	case <-done:
-		if ctx.Err() == nil {
-			return c.Checked
-		}
-	case <-ctx.Done():
-		select { // while its programs are killed
+	for quiet, wait := 0, limit; quiet < looks && hung != nil && ctx.Err() == nil; wait = pause {
+		select {
 		case <-done:
-		case <-time.After(time.Second):
+			if ctx.Err() == nil {
+				return &c.Checked
+			}
+		case <-ctx.Done():
+		case <-time.After(wait):
+			if quiet++; programsRunnable() {
+				if quiet = 0; time.Now().After(latest) {
+					hung = nil
+				}
+			}
 		}
+	}
+	cancel()
+	select { // while its programs are killed
+	case <-done:
+	case <-time.After(time.Second):
 	}
 	return hung
 }

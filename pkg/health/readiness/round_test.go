@@ -252,6 +252,35 @@ func TestHungCheckIsNoFault(t *testing.T) {
 	}
 }
 
+// A program that computes for ever is in the same state as one that gets no processor.
+func TestStarvedCheckShowsNothing(t *testing.T) {
+	round, root, _ := scene{resources: primitive("x", "ocf:test:x"), files: map[string]string{"resource.d/test/x": agent("while :; do :; done", "exit 7")}}.build(t)
+	round.Asked, round.timeout, round.Patience = false, 500*time.Millisecond, time.Second
+	for i, want := range []string{"?x:not-yet-checked", "?x:not-yet-checked", "x:config-test"} {
+		result, err := round.Run(t.Context(), root)
+		if err != nil || causes(result) != want {
+			t.Fatalf("round %d: got %v, %v, want %s", i, result, err, want)
+		}
+		if obstacles, _ := result.Readiness.ForPlacement(); slices.Equal(obstacles, []string{"x#config-test"}) != (i == 2) {
+			t.Errorf("round %d: the scheduler is told %v", i, obstacles)
+		}
+		// The next round follows one that has passed, and the last one follows a fault.
+		last := Checked{At: 1, Digest: round.digestOf(t, root)}
+		if i == 1 {
+			last.Obstacles = []finding.Obstacle{{Resource: "x", Cause: finding.ConfigTest}}
+		}
+		round.Memory = Memory{"x": last}
+	}
+}
+
+func (o Round) digestOf(t *testing.T, root *cib.Element) uint64 {
+	p, err := newPlan(root, o.Node, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p.resources[0].digest()
+}
+
 // A result lasts until the resource is checked again, but not beyond a change of it.
 func TestMemory(t *testing.T) {
 	s := scene{resources: primitive("x", "ocf:test:x", "a=1"), files: map[string]string{"resource.d/test/x": agent("exit 5", "exit 7")}}

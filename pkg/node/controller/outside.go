@@ -26,6 +26,13 @@ func (m *Machine) NotReplicating(now time.Time, resources []string) {
 	m.mark(now, pengine.NotReplicatingPrefix, resources, itoa64(now.Unix()))
 }
 
+// Obstacles takes what keeps resources from working on this node, and the faults in spite of which others run here.
+// Each is RESOURCE#CAUSE.
+func (m *Machine) Obstacles(now time.Time, obstacles, tolerated []string) {
+	m.mark(now, pengine.ToleratedPrefix, tolerated, "true")
+	m.mark(now, pengine.ObstaclePrefix, obstacles, "true")
+}
+
 // mark gives this node an attribute with the prefix for just these resources. One that it has keeps its value.
 func (m *Machine) mark(now time.Time, prefix string, resources []string, value string) {
 	for _, name := range slices.Sorted(maps.Keys(m.attrs)) {
