@@ -143,6 +143,9 @@ func TestNewCheckRunsFirst(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		if strings.Contains(attributes, "#error") && !strings.Contains(strings.Join(c.Objections, ""), "because the check ping fails on a: silence") {
+			t.Errorf("the check's error is missing in %q", c.Objections)
+		}
 		return len(c.Objections)
 	}
 	if n := objections("", (*Change).AssumeChecksPass); n != 0 {
@@ -155,7 +158,7 @@ func TestNewCheckRunsFirst(t *testing.T) {
 	}
 	s.root = first.Want
 	s.has("check-ping-clone x")
-	for attributes, want := range map[string]int{"a:check-ping=ok": 0, "a:check-ping=failed b:check-ping=ok": 0, "b:check-ping=ok": 1, "a:check-ping=failed": 1} {
+	for attributes, want := range map[string]int{"a:check-ping=ok": 0, "a:check-ping=failed b:check-ping=ok": 0, "b:check-ping=ok": 1, "a:check-ping=failed": 1, "a:check-ping=failed a:#error-check-ping=silence": 1} {
 		if n := objections(attributes, func(*Change) {}); n != want {
 			t.Errorf("with %s there are %d objections, want %d", attributes, n, want)
 		}

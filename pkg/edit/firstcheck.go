@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/auth/mask"
 	"github.com/quorate/quorate/pkg/config/plan"
 	"github.com/quorate/quorate/pkg/health"
 )
@@ -108,4 +109,16 @@ func (c *Change) unchecked(res *pengine.Result) (objections []string) {
 		}
 	}
 	return objections
+}
+
+// failingCheck returns a clause with the error of a check that a resource needs and that fails where it runs, or "".
+func (c *Change) failingCheck(res *pengine.Result, r health.Resource) string {
+	for _, x := range constraints(c.Want) {
+		for _, node := range r.Nodes {
+			if check, ok := res.FindNode(node).Check(plan.Needed(x)); ok && check.Value == "failed" && r.Within(x.Get("rsc")) {
+				return ", because " + mask.Masker{}.Text(check.Sentence(" on "+node))
+			}
+		}
+	}
+	return ""
 }

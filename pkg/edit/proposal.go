@@ -58,7 +58,7 @@ func Propose(ctx context.Context, c *Change, catalog *agentmeta.Catalog, partial
 				continue
 			}
 			if subject, _ := Find(c.Want, c.Subject); !r.Within(c.Subject) || !Disabled(subject) {
-				c.Objections = append(c.Objections, r.ID+" would be stopped "+c.outageEnd())
+				c.Objections = append(c.Objections, r.ID+" would be stopped "+c.outageEnd()+c.failingCheck(p.Result, r))
 			}
 		}
 	}
