@@ -178,7 +178,9 @@ func (s side) lacksSettings(owner side, ip netip.Addr) []lack {
 		note("ipv6.forwarding", off)
 		note("ipv6.ip_nonlocal_bind", off)
 	} else {
-		note("ip_forward", off)
+		if len(owner.NAT) == 0 { // otherwise each director turns it on, and reports if it is off
+			note("ip_forward", off)
+		}
 		note("ip_nonlocal_bind", off)
 		note("rp_filter", func(value int) bool { return value == 1 })
 		// With 2 it answers only its own subnet, and with 8 nobody.

@@ -47,9 +47,11 @@ func TestStandbyNetworks(t *testing.T) {
 		"more generous": {func(_, s *network) {
 			s.Links[0].MTU, s.Links[0].Sysctls = 9000, map[string]int{"rp_filter": 2, "ip_forward": 1}
 		}, finding.Healthy, ""},
-		"drops replies": {func(_, s *network) { s.NAT[0].Drops = "the rule" }, finding.Degraded, "real servers of web: the rule"},
-		"both drop":     {func(o, s *network) { o.NAT[0].Drops, s.NAT[0].Drops = "x", "x" }, finding.Healthy, ""},
-		"no source NAT": {func(o, _ *network) { o.NAT[0].Translates = "the rule" }, finding.Healthy, "no source NAT"},
+		"a director forwards": {func(o, _ *network) { o.Links[0].Sysctls["ip_forward"] = 1 }, finding.Healthy, ""},
+		"a router forwards":   {func(o, _ *network) { o.NAT, o.Links[0].Sysctls["ip_forward"] = nil, 1 }, finding.Healthy, "ip_forward is 0, not 1"},
+		"drops replies":       {func(_, s *network) { s.NAT[0].Drops = "the rule" }, finding.Degraded, "real servers of web: the rule"},
+		"both drop":           {func(o, s *network) { o.NAT[0].Drops, s.NAT[0].Drops = "x", "x" }, finding.Healthy, ""},
+		"no source NAT":       {func(o, _ *network) { o.NAT[0].Translates = "the rule" }, finding.Healthy, "no source NAT"},
 	} {
 		in := scene{resources: vip, constraints: location("l", "v", "a", "100")}.input(t)
 		owner, standby := usual(), usual()
