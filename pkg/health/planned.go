@@ -56,7 +56,7 @@ func (a *assessment) markPlanned() {
 		case f.Is(finding.NodeDown, finding.Silent) && f.Object == "":
 			f.Planned = a.rebooting(f.Subject)
 		case f.Is(finding.Unfit, finding.ServerFault):
-			f.Planned = a.inPlannedWork(f.Object)
+			f.Planned = a.inPlannedWork(f.Object) || f.Is(finding.Unfit) && a.res.Maintenance() // nodes are changed one after the other
 		case f.Is(finding.QuorumLost):
 			absent := slices.DeleteFunc(slices.Clone(a.Nodes), func(n Node) bool { return n.State != Offline && n.State != Unclean })
 			f.Planned = len(absent) > 0 && !slices.ContainsFunc(absent, func(n Node) bool { return !a.rebooting(n.Name) })

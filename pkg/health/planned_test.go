@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pengine/simulate"
 	"github.com/quorate/quorate/pkg/client"
@@ -94,6 +95,20 @@ func TestLevelsAndPlannedWork(t *testing.T) {
 		r := assessed(t, in)
 		if r.State != c.state || slices.ContainsFunc(r.Findings, finding.Finding.IsFault) != c.fault || !says(r, c.says) || says(r, "MTU") {
 			t.Errorf("%s: want %s, a fault: %v, and %q: %s, %+v", name, c.state, c.fault, c.says, r.State, r.Findings)
+		}
+	}
+}
+
+func TestNodesMayDifferDuringMaintenance(t *testing.T) {
+	for _, on := range []string{"true", "false"} {
+		in := scene{resources: primitive("r"), constraints: location("l", "r", "a", "100")}.input(t)
+		conf := in.Root.First("configuration")
+		options := cib.New("crm_config").WithChild(cib.New("cluster_property_set", "id", "work").WithChild(cib.New("nvpair", "id", "work-on", "name", "maintenance-mode", "value", on)))
+		in.Root = in.Root.WithReplaced(conf, conf.WithReplaced(conf.First("crm_config"), options.WithChildren(slices.Concat(options.Children, conf.First("crm_config").Children)...)))
+		in.Local.Observed.Readiness.Setups = []finding.Setup{{Resource: "r", Active: true, Listening: []uint16{80, 82}}}
+		in.Members[0].Observed.Readiness.Setups = []finding.Setup{{Resource: "r", Running: true, Listening: []uint16{80}}}
+		if r := assess(t, in); !says(r, "port 82") || slices.ContainsFunc(r.Findings, finding.Finding.IsFault) != (on == "false") {
+			t.Errorf("maintenance %s: %+v", on, r.Findings)
 		}
 	}
 }
