@@ -52,3 +52,19 @@ func TestReportedCopyIsStoppedBeforeItsGroupStartsThere(t *testing.T) {
 		}
 	}
 }
+
+func TestFailoverPassesOverReportedObstacle(t *testing.T) {
+	for want, obstacles := range map[string][]string{"n1": {"app#config-test"}, "n2": nil} {
+		w := withN1(t, false)
+		w.configure(`</constraints>`, `<rsc_location id="l2" rsc="g" node="n2" score="50"/></constraints>`)
+		w.nodes["n2"].m.Obstacles(w.now, []string{"db#file-missing"}, nil)
+		w.nodes["n2"].m.Obstacles(w.now, obstacles, nil)
+		w.pass(5 * time.Second)
+		w.crash("n3", "n2", "n1")
+		w.expired["n3"] = true
+		w.await("app starts on "+want, func() bool { return w.ran(want, "app_start_0") == 1 })
+		if starts := w.ran("n1", "db_start_0") + w.ran("n2", "db_start_0"); starts != 1 {
+			t.Errorf("db was started %d times on the way to %s", starts, want)
+		}
+	}
+}
