@@ -123,6 +123,7 @@ func (s *scheduler) resourceChanges(r *resource, n *node, e *cib.Element) {
 		s.newAction(r, tStop, 0, n, false).reason = "a promotion that it has missed"
 		r.set(rStartPending)
 	}
+	s.restartIfAsked(r, n, e)
 	var ops []*opEntry
 	for _, c := range e.Children {
 		if c.Name == "lrm_rsc_op" {

@@ -80,7 +80,7 @@ func (c *Core) judge(r *Result) {
 	case unmounting:
 		r.ExitReason = "a forced unmount is still under way"
 	default:
-		r.ExitReason = fmt.Sprintf("an earlier stop of %[1]s was killed, so it may still be stopping; make sure that it has ended, then run: crm_resource --cleanup --resource %[1]s", name)
+		r.ExitReason = fmt.Sprintf("an earlier stop of %[1]s was killed, so it may still be stopping; make sure that it has ended, then run: quorate resource retry %[1]s", name)
 	}
 }
 
@@ -131,7 +131,7 @@ func (c *Core) reviewProbe(t *task, r *Result, e *Execution) bool {
 		if remains {
 			why = r.ExitReason
 		}
-		r.RC, r.ExitReason = ErrGeneric, fmt.Sprintf("it was active here and is not found, but %s; if it has ended, run: crm_resource --cleanup --resource %s", why, name)
+		r.RC, r.ExitReason = ErrGeneric, fmt.Sprintf("it was active here and is not found, but %s; if it has ended, run: quorate resource retry %s", why, name)
 		if a.promoted {
 			r.RC = FailedPromoted
 		}

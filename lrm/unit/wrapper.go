@@ -100,7 +100,7 @@ func (b *bus) unstoppedWrapper(ctx context.Context, op *lrmcore.Op) (string, err
 		}
 	}
 	if op.WrapperFailed {
-		return fmt.Sprintf("an earlier ExecStop= has failed; make sure that the service has ended, then run: crm_resource --cleanup --resource %s", op.Resource), nil
+		return fmt.Sprintf("an earlier ExecStop= has failed; make sure that the service has ended, then run: quorate resource retry %s", op.Resource), nil
 	}
 	return "", nil
 }

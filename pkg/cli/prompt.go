@@ -42,6 +42,19 @@ func Confirm(env *Env, question string) error {
 	return exitcode.Errorf(exitcode.Error, "Nothing was changed.")
 }
 
+// ConfirmName asks before a step that can destroy data. The answer must be the name, also that of a script.
+func ConfirmName(env *Env, question, name string) error {
+	fmt.Fprintf(env.Stderr, "%s\nType %s to confirm: ", question, name)
+	line, _ := bufio.NewReader(env.Stdin).ReadString('\n')
+	if !CanPrompt(env) {
+		fmt.Fprintln(env.Stderr)
+	}
+	if !strings.EqualFold(strings.TrimSpace(line), name) {
+		return exitcode.Errorf(exitcode.Error, "Nothing was changed: the answer is not %s. In a script, add --yes.", name)
+	}
+	return nil
+}
+
 // ReadSecret returns standard input without its last line ending. At a terminal it
 // prompts for one line and does not echo it.
 func ReadSecret(env *Env, question string) (string, error) {

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/pkg/auth/access"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/edit"
+	"github.com/quorate/quorate/pkg/edit/clusterfile"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
@@ -104,6 +105,8 @@ type proposal struct {
 	*edit.Proposal
 	// Partial tells that all this is about what the account may read only.
 	Partial bool
+	// Diff is only worked out for a preview.
+	Diff []edit.DiffLine
 }
 
 // Seen identifies what a preview shows: the version that it is for, and a digest of the change
@@ -146,6 +149,13 @@ func (s *server) plan(w http.ResponseWriter, r *http.Request, v visitor) error {
 		}
 		if report != nil {
 			p.Notes = append(p.Notes, report.Unchecked...)
+		}
+		if p.Plan != nil {
+			if err := take(ctx, s.compute); err != nil {
+				return err
+			}
+			defer func() { <-s.compute }()
+			p.Diff = clusterfile.Diff(ctx, p.Live, p.Want, catalogOf(c))
 		}
 		return s.tmpl.ExecuteTemplate(w, "plan", p)
 	})

@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/config/history"
 	"github.com/quorate/quorate/pkg/edit"
+	"github.com/quorate/quorate/pkg/edit/clusterfile"
 	"github.com/quorate/quorate/pkg/health/events"
 )
 
@@ -71,5 +72,5 @@ func diffOf(ctx context.Context, c *client.Client, version string) (*versionDiff
 			return nil, err
 		}
 	}
-	return &versionDiff{list[i-1], list[i], edit.Diff(roots[0], roots[1])}, nil
+	return &versionDiff{list[i-1], list[i], clusterfile.Diff(ctx, roots[0], roots[1], catalogOf(c))}, nil
 }

@@ -28,7 +28,7 @@ func (d *Daemon) clientEdit(e admitted, req *client.Request, done func(*client.R
 	if e.makesSingle {
 		if node := unaccountedFor(d.document()); node != "" {
 			reply(exitcode.Unavailable, fmt.Sprintf("this makes a clone a single service, and %[1]s may still run its instance; wait until %[1]s is back, "+
-				"or power it off and run stonith_admin --confirm %[1]s; nothing was changed", node))
+				"or power it off and run quorate fence confirm %[1]s; nothing was changed", node))
 			return
 		}
 	}
@@ -42,7 +42,7 @@ func (d *Daemon) clientEdit(e admitted, req *client.Request, done func(*client.R
 		}
 	}
 	if onNodeStatus(&op) {
-		reply(exitcode.Usage, "the section status is written by the cluster itself; to make it look again at a resource use crm_resource --cleanup")
+		reply(exitcode.Usage, "the section status is written by the cluster itself; to make it look again at a resource use quorate resource retry")
 		return
 	}
 	if onTickets {

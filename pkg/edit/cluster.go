@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health"
@@ -42,12 +43,23 @@ func (c *Change) nodeMode(name string, mode Action) error {
 
 // option sets a cluster option, or takes it back to its default.
 func (c *Change) option(name, value string) error {
+	if c.Title = fmt.Sprintf("Set %s to %s", name, Masker().Value(name, value)); value == "" {
+		c.Title = "Back to the default of " + name
+	}
+	defer c.keepFenceable()
+	return c.setOption(name, value)
+}
+
+func (c *Change) setOption(name, value string) error {
 	section := c.Want.Path("configuration", "crm_config")
 	if section == nil {
 		return fmt.Errorf("%w: this account cannot read the cluster options", cib.ErrDenied)
 	}
-	if c.Title = fmt.Sprintf("Set %s to %s", name, Masker().Value(name, value)); value == "" {
-		c.Title = "Back to the default of " + name
+	// crmsh rejects a bootstrap set with an option that it does not know.
+	if value != "" && Value(section, "cluster_property_set", name) == "" && slices.Contains([]string{"prefer-builtin-agents", pengine.AutoRecoveryOption, pengine.StickyOption}, name) {
+		set := cib.New("cluster_property_set", "id", c.freeID("quorate-options"))
+		c.replace(section, section.WithChild(set.WithChild(cib.New("nvpair", "id", c.freeID(set.ID()+"-"+name), "name", name, "value", value))))
+		return nil
 	}
 	pairs := []Pair{{name, value}}
 	for _, p := range Pairs(section, "cluster_property_set") {
@@ -56,7 +68,6 @@ func (c *Change) option(name, value string) error {
 		}
 	}
 	c.replace(section, c.withPairs(section, "cluster_property_set", pairs...))
-	c.keepFenceable()
 	return nil
 }
 

@@ -26,6 +26,23 @@ func Constraints(root *cib.Element) []Constraint {
 	return out
 }
 
+// ConstraintsOn describes those that name a resource, a member of it, or what it is part of.
+func ConstraintsOn(root *cib.Element, e *cib.Element) (out []Constraint) {
+	names := map[string]bool{}
+	for _, x := range append(pathTo(root.Path("configuration", "resources"), e.ID()), resourcesIn(e)...) {
+		names[x.ID()] = true
+	}
+	d := describer{root, time.Now()}
+	for _, c := range constraints(root) {
+		if !c.Walk(func(x *cib.Element) bool {
+			return !names[x.Get("rsc")] && !names[x.Get("with-rsc")] && !names[x.Get("first")] && !names[x.Get("then")] && (x.Name != "resource_ref" || !names[x.ID()])
+		}) {
+			out = append(out, Constraint{c.ID(), d.constraint(c), c.Get("score")})
+		}
+	}
+	return out
+}
+
 // describer needs the document to follow references, and the time to tell what has expired.
 type describer struct {
 	root *cib.Element

@@ -34,6 +34,11 @@ const (
 	Remove      Action = "remove"      // Resource
 	Start       Action = "start"       // Resource
 	Stop        Action = "stop"        // Resource
+	Restart     Action = "restart"     // Resource, Node; see [RestartOrder], [Restarted] and [EndRestart]
+	Unmanage    Action = "unmanage"    // Resource, or "" for the cluster: begin the maintenance
+	Manage      Action = "manage"      // likewise: end it
+	Options     Action = "options"     // Params (cluster options), Meta and Ops (defaults)
+	RetryAll    Action = "cleanup-all" // optionally Node
 	Move        Action = "move"        // Resource, Node, Span
 	Clear       Action = "clear"       // Resource
 	Retry       Action = "cleanup"     // Resource, optionally Node
@@ -101,6 +106,8 @@ type Change struct {
 	Notes []string
 	// whole: see [Replacement].
 	whole bool
+	// global: the outcome of every resource matters.
+	global bool
 	// vacated is a node that all resources are to leave.
 	vacated string
 	// goal, if set, is the document that this change only prepares for. If that is refused, so is this.
@@ -132,6 +139,14 @@ func (r Request) change(ctx context.Context, root *cib.Element, catalog *agentme
 		return c, c.nodeMode(r.Node, r.Do)
 	case Option:
 		return c, c.option(r.Name, r.Value)
+	case Options:
+		return c, c.options(r.Definition)
+	case Unmanage, Manage:
+		if r.Resource == "" {
+			return c, c.clusterMaintenance(r.Do == Unmanage)
+		}
+	case RetryAll:
+		return c, c.retryAll(r.Node, now)
 	case Score, Unconstrain:
 		return c, c.changeConstraint(r)
 	case Add:
@@ -144,12 +159,15 @@ func (r Request) change(ctx context.Context, root *cib.Element, catalog *agentme
 			}
 			return c.set(e, r.Definition)
 		},
-		Remove: c.remove,
-		Start:  c.start,
-		Stop:   c.stop,
-		Move:   func(e *cib.Element) error { return c.move(e, r, now) },
-		Clear:  c.clear,
-		Retry:  func(e *cib.Element) error { return c.retry(e, r.Node) },
+		Remove:   c.remove,
+		Start:    c.start,
+		Stop:     c.stop,
+		Move:     func(e *cib.Element) error { return c.move(e, r, now) },
+		Clear:    c.clear,
+		Restart:  func(e *cib.Element) error { return c.restart(e, r.Node, now) },
+		Unmanage: func(e *cib.Element) error { return c.maintenance(e, true) },
+		Manage:   func(e *cib.Element) error { return c.maintenance(e, false) },
+		Retry:    func(e *cib.Element) error { return c.retry(e, r.Node) },
 	}[r.Do]
 	if change == nil {
 		return c, fmt.Errorf("%w: there is no action %q", ErrInvalid, r.Do)

@@ -74,7 +74,7 @@ func TestRequests(t *testing.T) {
 			}
 			got := fmt.Sprint("error: ", err)
 			if err == nil {
-				got = strings.Join(strings.Fields(fmt.Sprint(p.Diff(), p.Objections)), " ")
+				got = strings.Join(strings.Fields(fmt.Sprint(xmlDiff(p.Live, p.Want), p.Objections)), " ")
 			}
 			for _, want := range c.want {
 				if !strings.Contains(got, want) || strings.Contains(got, c.not) {

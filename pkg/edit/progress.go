@@ -15,11 +15,17 @@ import (
 func (p *Proposal) Concerned(before *pengine.Result) map[string]bool {
 	ids := p.Occupants(before)
 	subject, _ := Find(p.Want, p.Subject) // there may be none
+	if p.global {
+		subject = p.Want.Path("configuration", "resources")
+	}
 	for _, e := range resourcesIn(subject) {
 		ids[e.ID()] = true
 	}
 	for _, id := range p.Touched {
 		ids[id] = true
+	}
+	for _, q := range p.Requests {
+		ids[q.Resource] = true
 	}
 	due := map[[2]string]bool{}
 	for _, a := range before.Graph.Actions {

@@ -129,8 +129,8 @@ func primitiveOf(a *pengine.GraphAction) string {
 // Empty tells that there is nothing to do.
 func (p *Proposal) Empty() bool { return p.Plan == nil && len(p.Requests) == 0 }
 
-// Diff returns the change as lines of XML.
-func (p *Proposal) Diff() []DiffLine { return Diff(p.Live, p.Want) }
+// DiffLine is one line of a preview. Sign is "+", "-", " " for what encloses those, or "~" for a change that is told in words.
+type DiffLine struct{ Sign, Text string }
 
 // Apply makes the change. The cluster refuses it if the configuration has changed since.
 func (p *Proposal) Apply(ctx context.Context, c *client.Client, why string) error {

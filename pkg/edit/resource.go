@@ -1,6 +1,7 @@
 package edit
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -66,6 +67,25 @@ func (c *Change) retry(e *cib.Element, node string) error {
 			c.Requests = append(c.Requests, &client.Request{Verb: client.VerbCleanup, Resource: x.ID(), Node: node})
 		}
 	}
+	return nil
+}
+
+// retryAll retries the configured primitives that have failed on a node, or with "" on any.
+func (c *Change) retryAll(node string, now time.Time) error {
+	if _, err := findNode(c.Want, node); node != "" && err != nil {
+		return err
+	}
+	res, err := pengine.Schedule(c.Live, now, pengine.Options{StatusOnly: true, LocalOnly: true})
+	if err != nil {
+		return err
+	}
+	failures := health.Failures(res)
+	for _, e := range Resources(c.Live) {
+		if slices.ContainsFunc(failures[e.ID()], func(f health.Failure) bool { return node == "" || strings.EqualFold(f.Node, node) }) {
+			c.Requests = append(c.Requests, &client.Request{Verb: client.VerbCleanup, Resource: e.ID(), Node: node})
+		}
+	}
+	c.Title = "Clear the failures on " + cmp.Or(node, "all nodes")
 	return nil
 }
 

@@ -170,7 +170,7 @@ func (c *Change) withPairs(e *cib.Element, kind string, pairs ...Pair) *cib.Elem
 		if found || p.Value == "" {
 			continue
 		}
-		id := map[string]string{"node": "nodes-" + e.ID(), "crm_config": "cib-bootstrap-options"}[e.Name]
+		id := map[string]string{"node": "nodes-" + e.ID(), "crm_config": "cib-bootstrap-options", "rsc_defaults": "rsc_defaults-options", "op_defaults": "op_defaults-options"}[e.Name]
 		if id == "" {
 			id = e.ID() + "-" + kind
 		}

@@ -29,7 +29,7 @@ var (
 		text: "fence device $device seems unreachable from $node: its address $address $fails", remedy: "check the address, the device's power and cable, and the route and firewall on the way"})
 	FenceLoop = fencing.declare(Kind{code: "fence-loop", level: Degraded, mild: Warning, meaning: "`on-fail=fence` [keeps fencing nodes](mistakes.md#restart-back-off); a warning after 10 minutes",
 		args: "resource count nodes", subject: "resource", text: "$resource keeps failing, and on-fail=fence fences its node each time: $count times within an hour ($nodes)",
-		remedy: "quorate resource stop $resource ends the loop, and the log of a fenced node shows the failure; after the repair: stonith_admin --cleanup --history '*'"})
+		remedy: "quorate resource stop $resource ends the loop, and the log of a fenced node shows the failure; after the repair: quorate fence history --clear"})
 )
 
 const noDevice = "fencing is enabled and there is no fence device, so no resource is started or moved"

@@ -54,7 +54,7 @@ func (a *Fate) waiting(t *client.Takeover) []string {
 	case t.Unbounded && a.Enabled && len(a.Steps) > 0:
 		out = append(out, "services also wait until a device has fenced it")
 	case t.Unbounded:
-		out = append(out, "services without a deadline wait until you run: stonith_admin --confirm "+a.Node)
+		out = append(out, "services without a deadline wait until you run: quorate fence confirm "+a.Node)
 	}
 	return out
 }
@@ -73,7 +73,7 @@ func (a *Fate) printLoss(out io.Writer) {
 		fmt.Fprintf(out, "  quorum is lost too, and nothing takes over: %s. With quorum:\n", l.NoQuorum)
 	}
 	if l.NoFencing != "" {
-		fmt.Fprintf(out, "  it cannot be fenced: %s. After stonith_admin --confirm %s:\n", l.NoFencing, a.Node)
+		fmt.Fprintf(out, "  it cannot be fenced: %s. After quorate fence confirm %s:\n", l.NoFencing, a.Node)
 	}
 	if len(l.Effects) == 0 {
 		fmt.Fprintln(out, "  no resource is affected")

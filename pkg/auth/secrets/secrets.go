@@ -41,7 +41,7 @@ func Resolve(resource string, params map[string]string) (map[string]string, erro
 			e.Value = fromPacemaker(resource, name)
 		}
 		if e.Value == "" && err == nil {
-			err = fmt.Errorf("the secret parameter %s of %s is not stored on this node; run: cibsecret set %s %s", name, resource, resource, name)
+			err = fmt.Errorf("the secret parameter %s of %s is not stored on this node; run: quorate secret set %[2]s %[1]s (or cibsecret set %[2]s %[1]s)", name, resource)
 		}
 		out[name] = cmp.Or(e.Value, Placeholder)
 	}

@@ -14,8 +14,10 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/config/agentmeta"
 	"github.com/quorate/quorate/pkg/config/history"
 	"github.com/quorate/quorate/pkg/config/plan"
+	"github.com/quorate/quorate/pkg/edit/clusterfile"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/plain"
 )
@@ -92,17 +94,11 @@ func newLog(env *cli.Env) *cobra.Command {
 
 // line tells of one version: number, time, who, where, why.
 func line(e history.Entry) string {
-	when := "at an unknown time"
+	when := "-"
 	if !e.Time.IsZero() {
 		when = e.Time.UTC().Format("2006-01-02 15:04:05Z")
 	}
-	known := func(s string) string {
-		if s == "" {
-			return "unknown"
-		}
-		return s
-	}
-	s := fmt.Sprintf("%-9s %s  %s with %s on %s", e.Version.Configuration(), when, known(e.User), known(e.Client), known(e.Origin))
+	s := fmt.Sprintf("%-9s %-20s  %s", e.Version.Configuration(), when, e.Author())
 	if e.Why != "" {
 		s += ": " + strings.Join(strings.Fields(e.Why), " ") // an entry is one line
 	}
@@ -154,13 +150,6 @@ func findVersion(ctx context.Context, c *client.Client, version string) (cib.Ver
 	return v, exitcode.Errorf(exitcode.NoSuchObject, "cib: %w: %s; quorate cib log lists those that are", history.ErrUnknown, version)
 }
 
-// tell prints what differs, by id.
-func tell(env *cli.Env, a, b *cib.Element) {
-	for _, d := range plan.Diff(a, b) {
-		fmt.Fprintf(env.Stdout, "%s\n", d)
-	}
-}
-
 func newShow(env *cli.Env) *cobra.Command {
 	return &cobra.Command{
 		Use:   "show VERSION",
@@ -194,7 +183,7 @@ func newDiff(env *cli.Env) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				tell(env, a, b)
+				clusterfile.WriteDiff(ctx, env.Stdout, a, b, new(agentmeta.Catalog))
 				return nil
 			})
 		},

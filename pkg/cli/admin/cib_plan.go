@@ -13,8 +13,10 @@ import (
 	"github.com/quorate/quorate/pkg/cli/runner"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/config/agentmeta"
 	"github.com/quorate/quorate/pkg/config/plan"
 	changes "github.com/quorate/quorate/pkg/edit"
+	"github.com/quorate/quorate/pkg/edit/clusterfile"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/plain"
 )
@@ -59,22 +61,6 @@ and promotion scores stay too, unless FILE is a whole CIB of the present version
 	return c
 }
 
-// Plan is a change of the configuration that has not been made, and what it would lead to.
-type Plan plan.Plan
-
-// Op is the change itself, refused by the cluster if the configuration has moved.
-func (p *Plan) Op(why string) cib.Op { return (*plan.Plan)(p).Op(why) }
-
-// NewPlan works out what would happen if the live document had the configuration of
-// another, a <cib> or <configuration>; it is nil if nothing would change. With partial
-// the live document is only what an account may read: the result is not checked, which
-// the cluster does in any case. The cluster keeps its list of nodes, and their ids.
-func NewPlan(live, want *cib.Element, partial bool) (*Plan, error) {
-	want, _ = plan.KeepState(live, want, plan.Edited)
-	p, err := plan.New(live, want, partial)
-	return (*Plan)(p), err
-}
-
 func printPlan(ctx context.Context, env *cli.Env, live, want *cib.Element, out string) error {
 	want, kept := plan.KeepState(live, want, plan.OriginOf(live, want))
 	p, err := plan.New(live, want, false)
@@ -86,10 +72,10 @@ func printPlan(ctx context.Context, env *cli.Env, live, want *cib.Element, out s
 		fmt.Fprintf(env.Stdout, "Nothing would change: this is configuration %s.\n", cib.VersionOf(live).Configuration())
 		return nil
 	}
-	printDifferences(env, p.For, p.Differences)
+	printDifferences(ctx, env, live, p.Want())
 	printKept(env, (&changes.Change{Live: live, Want: want}).Untried())
 	printActions(env, "The cluster would then:", p.Result)
-	plan.WriteSequel(env.Stdout, (*plan.Plan)(p))
+	plan.WriteSequel(env.Stdout, p)
 	for _, f := range p.Findings {
 		fmt.Fprintln(env.Stderr, f)
 	}
@@ -108,11 +94,9 @@ func printKept(env *cli.Env, notes []string) {
 	}
 }
 
-func printDifferences(env *cli.Env, version string, list []cib.Difference) {
-	fmt.Fprintf(env.Stdout, "Changes of configuration %s:\n", version)
-	for _, d := range list {
-		fmt.Fprintf(env.Stdout, "  %s\n", d)
-	}
+func printDifferences(ctx context.Context, env *cli.Env, live, want *cib.Element) {
+	fmt.Fprintf(env.Stdout, "Changes of configuration %s:\n", cib.VersionOf(live).Configuration())
+	clusterfile.WriteDiff(ctx, env.Stdout, live, want, new(agentmeta.Catalog))
 }
 
 func printActions(env *cli.Env, title string, res *pengine.Result) {

@@ -86,7 +86,7 @@ func (r *rollback) run(cmd *cobra.Command) error {
 		fmt.Fprintf(r.env.Stdout, "The configuration is that of %s already.\n", r.version)
 		return nil
 	}
-	if err := r.show(change); err != nil {
+	if err := r.show(cmd.Context(), change); err != nil {
 		return &exitcode.Exit{Code: exitcode.Of(err), Err: unchanged(err)}
 	}
 	if err := runner.WarnOfUnfit(cmd.Context(), r.env, change.Live, change.Want, r.shown); err != nil { // a rollback is a way out of trouble
@@ -153,14 +153,14 @@ func stops(c *changes.Change) *changes.Change {
 	return first
 }
 
-func (r *rollback) show(c *changes.Change) error {
+func (r *rollback) show(ctx context.Context, c *changes.Change) error {
 	assumed := *c
 	assumed.AssumeChecksPass()
 	p, err := plan.Preview(assumed.Live, assumed.Want, false)
 	if err != nil {
 		return err
 	}
-	printDifferences(r.env, cib.VersionOf(c.Live).Configuration(), plan.Diff(c.Live, c.Want))
+	printDifferences(ctx, r.env, c.Live, c.Want)
 	printKept(r.env, slices.Concat(assumed.Notes, c.Failbacks()))
 	r.shown = p
 	for _, text := range changes.Replacement("", c.Live, c.Want).Objections {

@@ -33,9 +33,12 @@ func NewFence(env *cli.Env) *cobra.Command {
 			return err
 		})
 	}
-	c := &cobra.Command{Use: "fence", Short: "add and test fence devices, or do without",
-		Long: "A fence device powers a failed node off, so that its resources can safely start\nelsewhere. To fence a node by hand, use stonith_admin --reboot NODE."}
-	c.AddCommand(newFenceAdd(env), newFenceTest(env), newRemove(env), newAgents(env, "stonith"),
+	c := &cobra.Command{Use: "fence", Short: "manage fence devices, and fence nodes",
+		Long: "A fence device powers a failed node off, so that its resources can safely start\nelsewhere."}
+	c.AddCommand(newFenceAdd(env), newFenceList(env), newFenceTest(env), newRemove(env), newAgents(env, "stonith"),
+		newFenceAction(env, "reboot", "cut the power of a node, and turn it on again", "Reboot %s without a shutdown?", "%s has been fenced."),
+		newFenceAction(env, "off", "cut the power of a node", "Turn %s off without a shutdown?", "%s has been fenced, and is not turned on again."),
+		newFenceConfirm(env), newFenceHistory(env),
 		toggle("enable", "fence nodes that fail", "", "true"),
 		toggle("disable", "run the cluster without fencing", "disable relies on a failed node to stop its own resources when its lease ends.\nThat suits floating addresses. With shared storage, use a fence device.", "false"))
 	return c

@@ -41,20 +41,12 @@ func runs(live *cib.Element, id string) bool {
 	})
 }
 
-func (a *applier) stored(ctx context.Context) (secrets.Set, error) {
-	r, err := adminapi.Call(ctx, a.Env.RunDir, "", adminapi.Request{Action: adminapi.Inspect})
-	if err != nil {
-		return nil, err
-	}
-	return secrets.Load(secrets.File(r.StateDir))
-}
-
 // newSecrets reads the references of the file, and returns the values that the cluster lacks.
 func (a *applier) newSecrets(ctx context.Context, live *cib.Element, wanted []clusterfile.Secret) (out []secret, err error) {
 	if len(wanted) == 0 {
 		return nil, nil
 	}
-	store, unreadable := a.stored(ctx)
+	store, unreadable := storedSecrets(ctx, a.Env)
 	var problems []diag.Diagnostic
 	for _, s := range wanted {
 		refuse := func(remedy, text string) {

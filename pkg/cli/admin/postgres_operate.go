@@ -91,41 +91,45 @@ limit such as max_connections has been lowered. The primary restarts in place: i
 clients lose their connections, and no other server is promoted.`}
 	pending := c.Flags().Bool("pending", false, "only the servers with a setting that needs a restart")
 	return stepCommand(env, c, func(ctx context.Context, r *runner.Runner, args []string) error {
-		d, node, err := chooseDatabase(ctx, r, args, true)
-		if err != nil {
+		return restartDatabase(ctx, r, args, *pending)
+	})
+}
+
+func restartDatabase(ctx context.Context, r *runner.Runner, args []string, pending bool) error {
+	d, node, err := chooseDatabase(ctx, r, args, true)
+	if err != nil {
+		return err
+	}
+	order := []string{node}
+	if node == "" {
+		order = operate.RestartOrder(d, pending)
+	}
+	switch {
+	case node != "" && pending:
+		return exitcode.Errorf(exitcode.Usage, "restart: give NODE or --pending, not both")
+	case len(order) > 1 && r.NoWait:
+		return exitcode.Errorf(exitcode.Usage, "restart: each server must be back before the next restarts; leave out --no-wait, or name one NODE")
+	case len(order) == 0 && pending:
+		fmt.Fprintf(r.Env.Stdout, "No server of %s has a restart pending.\n", d.Name)
+		return nil
+	case len(order) == 0:
+		return exitcode.Errorf(exitcode.Config, "no server of %s runs; see quorate postgres status", d.Name)
+	}
+	name := d.Name
+	for _, node := range order { // rather than stop halfway
+		if _, _, err := databases(r).Plan(ctx, name, operate.Restart(node)); err != nil {
 			return err
 		}
-		order := []string{node}
-		if node == "" {
-			order = operate.RestartOrder(d, *pending)
+	}
+	for _, node := range order {
+		if d, err = takeStep(ctx, r, name, operate.Restart(node), databases(r).AwaitRequest); err != nil {
+			return err
 		}
-		switch {
-		case node != "" && *pending:
-			return exitcode.Errorf(exitcode.Usage, "restart: give NODE or --pending, not both")
-		case len(order) > 1 && r.NoWait:
-			return exitcode.Errorf(exitcode.Usage, "restart: each server must be back before the next restarts; leave out --no-wait, or name one NODE")
-		case len(order) == 0 && *pending:
-			fmt.Fprintf(env.Stdout, "No server of %s has a restart pending.\n", d.Name)
-			return nil
-		case len(order) == 0:
-			return exitcode.Errorf(exitcode.Config, "no server of %s runs; see quorate postgres status", d.Name)
-		}
-		name := d.Name
-		for _, node := range order { // rather than stop halfway
-			if _, _, err := databases(r).Plan(ctx, name, operate.Restart(node)); err != nil {
-				return err
-			}
-		}
-		for _, node := range order {
-			if d, err = takeStep(ctx, r, name, operate.Restart(node), databases(r).AwaitRequest); err != nil {
-				return err
-			}
-		}
-		if d != nil {
-			printDatabase(env.Stdout, d)
-		}
-		return nil
-	})
+	}
+	if d != nil {
+		printDatabase(r.Env.Stdout, d)
+	}
+	return nil
 }
 
 func newRebuild(env *cli.Env) *cobra.Command {

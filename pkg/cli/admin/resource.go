@@ -20,18 +20,37 @@ import (
 
 // NewResource returns "quorate resource".
 func NewResource(env *cli.Env) *cobra.Command {
-	simple := func(use, short string, action edit.Action, maxArgs int) *cobra.Command {
-		return editCommand(env, &cobra.Command{Use: use, Short: short, Args: cobra.RangeArgs(1, maxArgs)}, func(ctx context.Context, r *runner.Runner, args []string) error {
-			return do(ctx, r, edit.Request{Do: action, Resource: args[0], Node: optional(args, 1)})
+	simple := func(use, short string, action edit.Action) *cobra.Command {
+		return editCommand(env, &cobra.Command{Use: use, Short: short, Args: cobra.ExactArgs(1)}, func(ctx context.Context, r *runner.Runner, args []string) error {
+			return do(ctx, r, edit.Request{Do: action, Resource: args[0]})
 		})
 	}
-	c := &cobra.Command{Use: "resource", Short: "add, change, move and remove resources"}
+	c := &cobra.Command{Use: "resource", Short: "add, change, restart, move and remove resources"}
 	c.AddCommand(newResourceAdd(env), newResourceSet(env), newRemove(env), newMove(env), newResourceList(env), newResourceShow(env), newAgents(env, "ocf", "systemd", "lsb"),
-		simple("start NAME", "let a stopped resource run again", edit.Start, 1),
-		simple("stop NAME", "stop a resource and what depends on it", edit.Stop, 1),
-		simple("clear NAME", "end the moves and bans of a resource", edit.Clear, 1),
-		simple("retry NAME [NODE]", "forget the failures of a resource and try it again", edit.Retry, 2))
+		simple("start NAME", "let a stopped resource run again", edit.Start),
+		simple("stop NAME", "stop a resource and what depends on it", edit.Stop),
+		simple("clear NAME", "end the moves and bans of a resource", edit.Clear),
+		newResourceRestart(env), newResourceMaintenance(env), newRetry(env))
 	return c
+}
+
+func newRetry(env *cli.Env) *cobra.Command {
+	c := &cobra.Command{Use: "retry NAME [NODE]", Short: "forget the failures of a resource and try it again",
+		Long:    "retry also probes the resource, so that the cluster finds out where it runs.",
+		Example: "  quorate resource retry db\n  quorate resource retry --all n2"}
+	all := c.Flags().Bool("all", false, "in place of NAME: every resource that has failed")
+	c.Args = func(c *cobra.Command, args []string) error {
+		if *all {
+			return cobra.MaximumNArgs(1)(c, args)
+		}
+		return cobra.RangeArgs(1, 2)(c, args)
+	}
+	return editCommand(env, c, func(ctx context.Context, r *runner.Runner, args []string) error {
+		if *all {
+			return do(ctx, r, edit.Request{Do: edit.RetryAll, Node: optional(args, 0)})
+		}
+		return do(ctx, r, edit.Request{Do: edit.Retry, Resource: args[0], Node: optional(args, 1)})
+	})
 }
 
 // definitionFlags are the options that "add" and "set" share.
@@ -52,8 +71,8 @@ func bindDefinition(c *cobra.Command) *definitionFlags {
 	return d
 }
 
-// apply adds or changes a resource. A fence device is tested afterwards.
-func (d *definitionFlags) apply(ctx context.Context, r *runner.Runner, action edit.Action, id string, params []string) error {
+// parse fills the definition with the words of the form NAME=VALUE.
+func (d *definitionFlags) parse(params []string) error {
 	for to, words := range map[*[]edit.Pair][]string{&d.Params: params, &d.Meta: d.meta, &d.Ops: d.ops} {
 		for _, word := range words {
 			name, value, ok := strings.Cut(word, "=")
@@ -65,6 +84,14 @@ func (d *definitionFlags) apply(ctx context.Context, r *runner.Runner, action ed
 			}
 			*to = append(*to, edit.Pair{Name: name, Value: value})
 		}
+	}
+	return nil
+}
+
+// apply adds or changes a resource. A fence device is tested afterwards.
+func (d *definitionFlags) apply(ctx context.Context, r *runner.Runner, action edit.Action, id string, params []string) error {
+	if err := d.parse(params); err != nil {
+		return err
 	}
 	report, err := define(ctx, r, edit.Request{Do: action, Resource: id, Definition: d.Definition})
 	if err != nil || report == nil {

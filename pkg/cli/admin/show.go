@@ -6,10 +6,12 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/runner"
 	"github.com/quorate/quorate/pkg/client"
@@ -33,43 +35,75 @@ func newResourceList(env *cli.Env) *cobra.Command {
 		}, printResources, nil)
 }
 
-// settings are the values of a resource, by kind and name.
-type settings map[string]map[string]string
+// resourceDetails are the settings and the placement of a resource.
+type resourceDetails struct {
+	Parameter   map[string]string `json:"parameter"`
+	Meta        map[string]string `json:"meta"`
+	Op          map[string]string `json:"op"`
+	Check       map[string]string `json:"check,omitempty"`
+	Follow      map[string]string `json:"follow,omitempty"`
+	Resources   []health.Resource `json:"resources"`
+	Constraints []edit.Constraint `json:"constraints"`
+}
+
+func detailsOf(root *cib.Element, report *health.Report, id string) (resourceDetails, error) {
+	e, err := edit.Find(root, id)
+	if err != nil {
+		return resourceDetails{}, runner.Coded(err)
+	}
+	masked := func(pairs []edit.Pair) map[string]string {
+		out := map[string]string{}
+		for _, p := range pairs {
+			out[p.Name] = edit.Masker().Value(p.Name, p.Value)
+		}
+		delete(out, pengine.RestartAttribute)
+		return out
+	}
+	return resourceDetails{
+		Parameter: masked(edit.Pairs(e, "instance_attributes")), Meta: masked(edit.Pairs(e, "meta_attributes")), Op: masked(edit.Operations(e)),
+		Check: masked(edit.Checks(root, id, false)), Follow: masked(edit.Checks(root, id, true)),
+		Resources:   slices.DeleteFunc(slices.Clone(report.Resources), func(x health.Resource) bool { return !x.Within(id) }),
+		Constraints: edit.ConstraintsOn(root, e),
+	}, nil
+}
+
+func printResource(w io.Writer, d resourceDetails) {
+	for _, x := range d.Resources {
+		what := x.Agent
+		if len(x.Parents) > 0 {
+			what += ", in " + strings.Join(x.Parents, " in ")
+		}
+		fmt.Fprintf(w, "resource\t%s (%s) is %s\n", x.ID, what, x.Summary())
+	}
+	for _, kind := range []struct {
+		name   string
+		values map[string]string
+	}{{"parameter", d.Parameter}, {"meta", d.Meta}, {"op", d.Op}, {"check", d.Check}, {"follow", d.Follow}} {
+		for _, name := range slices.Sorted(maps.Keys(kind.values)) {
+			fmt.Fprintf(w, "%s\t%s=%s\n", kind.name, name, plain.Line(kind.values[name]))
+		}
+	}
+	for _, c := range d.Constraints {
+		if c.Score != "" {
+			c.Text += " (score " + c.Score + ")"
+		}
+		fmt.Fprintf(w, "constraint\t%s: %s\n", c.ID, plain.Line(c.Text))
+	}
+}
 
 func newResourceShow(env *cli.Env) *cobra.Command {
-	return queryCommand(env, &cobra.Command{Use: "show NAME", Short: "print the settings of a resource, without passwords", Args: cobra.ExactArgs(1)},
-		func(ctx context.Context, args []string) (settings, error) {
+	return queryCommand(env, &cobra.Command{Use: "show NAME", Short: "print where a resource runs, its settings and its constraints", Args: cobra.ExactArgs(1)},
+		func(ctx context.Context, args []string) (resourceDetails, error) {
 			root, err := connected(ctx, env, document)
 			if err != nil {
-				return nil, err
+				return resourceDetails{}, err
 			}
-			e, err := edit.Find(root, args[0])
+			report, err := connected(ctx, env, health.Query)
 			if err != nil {
-				return nil, &exitcode.Exit{Code: exitcode.NoSuchObject, Err: err}
+				return resourceDetails{}, err
 			}
-			out := settings{}
-			for kind, pairs := range map[string][]edit.Pair{"parameter": edit.Pairs(e, "instance_attributes"), "meta": edit.Pairs(e, "meta_attributes"), "op": edit.Operations(e)} {
-				out[kind] = map[string]string{}
-				for _, p := range pairs {
-					out[kind][p.Name] = edit.Masker().Value(p.Name, p.Value)
-				}
-			}
-			for kind, follow := range map[string]bool{"check": false, "follow": true} {
-				for _, p := range edit.Checks(root, e.ID(), follow) {
-					if out[kind] == nil {
-						out[kind] = map[string]string{}
-					}
-					out[kind][p.Name] = edit.Masker().Value(p.Name, p.Value)
-				}
-			}
-			return out, nil
-		}, func(w io.Writer, s settings) {
-			for _, kind := range []string{"parameter", "meta", "op", "check", "follow"} {
-				for _, name := range slices.Sorted(maps.Keys(s[kind])) {
-					fmt.Fprintf(w, "%s\t%s=%s\n", kind, name, plain.Line(s[kind][name]))
-				}
-			}
-		}, nil)
+			return detailsOf(root, report, args[0])
+		}, printResource, nil)
 }
 
 // agentItem is an agent, or a parameter of one.

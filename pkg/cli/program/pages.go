@@ -58,7 +58,7 @@ make install puts it where bash-completion, zsh and fish look for it.`,
 					return err
 				}
 			}
-			return completeFirst(env.Stdout, first, args[0])
+			return completeFirst(env.Stdout, append(first, "help"), args[0])
 		},
 	}
 }

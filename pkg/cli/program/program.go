@@ -59,5 +59,5 @@ func run(env *cli.Env, args []string) int {
 		}
 	}
 	env = filtered(env, "")
-	return cli.Run(env, newRoot(env), args[1:])
+	return cli.Run(env, withTopics(newRoot(env)), args[1:])
 }

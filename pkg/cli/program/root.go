@@ -13,6 +13,8 @@ import (
 // group is a section of the help.
 type group struct {
 	title string // "" keeps its commands out of the help
+	// topic is the word after "quorate help" that lists them; "" puts them on the first screen.
+	topic string
 	// linked commands are also installed under their own name.
 	linked bool
 }
@@ -20,11 +22,13 @@ type group struct {
 var (
 	daily          = group{title: "Watch and diagnose:"}
 	changes        = group{title: "Change the cluster:"}
-	lifecycle      = group{title: "Set up, run and recover:"}
-	tools          = group{title: "Try and test:"}
-	pacemaker      = group{title: "Pacemaker's commands (also without \"quorate\"):", linked: true}
-	heartbeatGroup = group{title: "Heartbeat's commands (also without \"quorate\"):", linked: true}
-	balancing      = group{title: "Load balancing (also without \"quorate\"):", linked: true}
+	lifecycle      = group{title: "Set up and back up:"}
+	details        = group{title: "Look closer:", topic: "tools"}
+	daemons        = group{title: "Run the daemon, and recover:", topic: "tools"}
+	tools          = group{title: "Try and test:", topic: "tools"}
+	pacemaker      = group{title: "Pacemaker's commands (also without \"quorate\"):", topic: "classic", linked: true}
+	heartbeatGroup = group{title: "Heartbeat's commands (also without \"quorate\"):", topic: "classic", linked: true}
+	balancing      = group{title: "Load balancing (also without \"quorate\"):", topic: "classic", linked: true}
 	standIns       = group{linked: true} // called by crmsh and pcs
 	forAgents      = group{}             // linked only in the agents' directory: pcs needs the package that owns the name
 	internal       = group{}             // called by the program itself
@@ -159,7 +163,6 @@ moves them when a machine fails.`,
 		c.GroupID = title
 		root.AddCommand(c)
 	}
-	root.SetHelpCommandGroupID(tools.title)
 	return root
 }
 

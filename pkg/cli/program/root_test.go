@@ -26,13 +26,30 @@ func TestHelpAndManDescribeEveryCommand(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, help := call(t, "--help")
+	help := map[string]string{}
+	_, help[""] = call(t, "--help")
+	_, help["tools"] = call(t, "help", "tools")
+	_, help["classic"] = call(t, "help", "classic")
+	if _, same := call(t, "help"); same != help[""] || !strings.Contains(same, "quorate help classic") || !strings.Contains(same, "quorate help tools") {
+		t.Errorf("quorate help prints:\n%s", same)
+	}
+	if _, own := call(t, "help", "resource", "restart"); !strings.Contains(own, "quorate resource restart NAME") {
+		t.Errorf("the help of a command is:\n%s", own)
+	}
+	first := 0
 	for _, e := range topLevel() {
-		inHelp := regexp.MustCompile(`(?m)^  ` + e.name + ` +\S`).MatchString(help)
+		row := regexp.MustCompile(`(?m)^  ` + e.name + `  +\S`)
+		inHelp := row.MatchString(help[e.group.topic])
+		if row.MatchString(help[""]) {
+			first++
+		}
 		inPage := strings.Contains(string(page), ".B "+strings.ReplaceAll(e.name, "-", `\-`)+"\n")
 		if want := e.group.title != ""; inHelp != want || inPage != want {
 			t.Errorf("%s: in the help %v, in the man page %v, want %v", e.name, inHelp, inPage, want)
 		}
+	}
+	if first > 22 {
+		t.Errorf("the first screen has %d commands:\n%s", first, help[""])
 	}
 	if _, err := os.Stat(filepath.Join(dir, "quorate-cib-plan.8")); err != nil {
 		t.Error(err)

@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/pkg/config/agentmeta"
 	"github.com/quorate/quorate/pkg/config/plan"
 	"github.com/quorate/quorate/pkg/edit"
+	"github.com/quorate/quorate/pkg/edit/clusterfile"
 	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
@@ -58,7 +59,7 @@ func (r *Runner) Bind(f *pflag.FlagSet) {
 func (r *Runner) Do(ctx context.Context, req edit.Request) (*health.Report, error) {
 	work := func(root *cib.Element) (*edit.Change, error) { return req.Change(ctx, root, &r.Catalog, time.Now()) }
 	report, err := r.Run(ctx, work)
-	if report != nil && (req.Do == edit.Stop || req.Do == edit.Standby) {
+	if report != nil && (req.Do == edit.Stop || req.Do == edit.Standby || req.Do == edit.Unmanage) {
 		err = cmp.Or(r.stillStored(ctx, work), err)
 	}
 	return report, err
@@ -100,7 +101,7 @@ func (r *Runner) Run(ctx context.Context, work func(root *cib.Element) (*edit.Ch
 			return nil, err
 		}
 		if r.DryRun {
-			r.preview(p)
+			r.preview(ctx, p)
 			return nil, nil
 		}
 		if r.Prepare != nil {
@@ -167,13 +168,8 @@ func (r *Runner) propose(ctx context.Context, c *client.Client, work func(*cib.E
 	}
 	r.partial = live.Partial
 	change, err := work(root)
-	switch {
-	case errors.Is(err, edit.ErrUnknown):
-		return nil, &exitcode.Exit{Code: exitcode.NoSuchObject, Err: err}
-	case errors.Is(err, edit.ErrInvalid):
-		return nil, &exitcode.Exit{Code: exitcode.DataErr, Err: err}
-	case err != nil:
-		return nil, err
+	if err != nil {
+		return nil, Coded(err)
 	}
 	p, err := edit.Propose(ctx, change, &r.Catalog, r.partial)
 	if err != nil {
@@ -183,6 +179,17 @@ func (r *Runner) propose(ctx context.Context, c *client.Client, work func(*cib.E
 		return nil, err
 	}
 	return p, r.Refuse(p.Title, p.Objections)
+}
+
+// Coded gives the errors of package edit their exit codes.
+func Coded(err error) error {
+	switch {
+	case errors.Is(err, edit.ErrUnknown):
+		return &exitcode.Exit{Code: exitcode.NoSuchObject, Err: err}
+	case errors.Is(err, edit.ErrInvalid):
+		return &exitcode.Exit{Code: exitcode.DataErr, Err: err}
+	}
+	return err
 }
 
 // Refuse fails if there are objections to a change. With --force it only warns of them.
@@ -241,11 +248,11 @@ func (r *Runner) printNotes(p *edit.Proposal) {
 	}
 }
 
-func (r *Runner) preview(p *edit.Proposal) {
+func (r *Runner) preview(ctx context.Context, p *edit.Proposal) {
 	out := r.Env.Stdout
 	fmt.Fprintf(out, "%s (dry run, nothing is changed)\n", p.Title)
-	for _, l := range p.Diff() {
-		fmt.Fprintln(out, l.Sign, l.Text)
+	if p.Plan != nil {
+		clusterfile.WriteDiff(ctx, out, p.Live, p.Want, &r.Catalog)
 	}
 	r.printNotes(p)
 	if len(p.Steps) > 0 {

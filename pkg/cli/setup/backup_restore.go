@@ -18,8 +18,10 @@ import (
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/client/adminapi"
+	"github.com/quorate/quorate/pkg/config/agentmeta"
 	"github.com/quorate/quorate/pkg/config/plan"
 	"github.com/quorate/quorate/pkg/edit"
+	"github.com/quorate/quorate/pkg/edit/clusterfile"
 	"github.com/quorate/quorate/pkg/health/readiness"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
@@ -176,9 +178,7 @@ func (r *restore) plan(ctx context.Context) (*plan.Plan, error) {
 		return nil, nil
 	}
 	r.say("Changes to configuration %s:", p.For)
-	for _, d := range p.Differences {
-		r.say("  %s", d)
-	}
+	clusterfile.WriteDiff(ctx, r.env.Stdout, live, p.Want(), new(agentmeta.Catalog))
 	c := edit.Replacement("", live, want)
 	for _, text := range append(c.Objections, c.Untried()...) {
 		r.say("warning: %s", plain.Line(text))

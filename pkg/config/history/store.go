@@ -198,6 +198,25 @@ func (s *Store) Add(changes ...Change) error {
 	return nil
 }
 
+// Author tells who made the version, as far as the document has recorded that.
+func (e Entry) Author() string {
+	var who string
+	switch {
+	case e.Client == "crmd" || e.Client == "attrd" || e.Client == "haresources": // User is still that of an earlier version
+		who = "the cluster"
+	case e.User != "" && e.Client != "":
+		who = e.User + " with " + e.Client
+	case e.User != "" || e.Client != "":
+		who = e.User + e.Client
+	default:
+		who = "the initial configuration"
+	}
+	if e.Origin != "" {
+		who += " on " + e.Origin
+	}
+	return who
+}
+
 func entryOf(c Change) Entry {
 	e := Entry{Version: cib.VersionOf(c.Root), User: c.Root.Get("update-user"), Client: c.Root.Get("update-client"),
 		Origin: c.Root.Get("update-origin"), Why: c.Why}

@@ -75,6 +75,9 @@ func Preview(live, want *cib.Element, partial bool) (*Plan, error) {
 	return &Plan{For: op.Expect, Differences: Diff(now, then), Result: res, patch: op.XML, after: after}, nil
 }
 
+// Want returns the document with the change.
+func (p *Plan) Want() *cib.Element { return p.after }
+
 // After returns the document as it would be once the cluster has carried the plan out. A further
 // step is planned on that.
 func (p *Plan) After() *cib.Element {

@@ -43,7 +43,7 @@ func KeepState(live, want *cib.Element, origin Origin) (_ *cib.Element, notes []
 		want = cib.New("cib").WithChild(want)
 	}
 	k := newKeeper(live, want)
-	k.declared, k.edited, k.meta = origin == Declared, origin == Edited, []string{"maintenance", "is-managed"}
+	k.declared, k.edited, k.meta = origin == Declared, origin == Edited, []string{"maintenance", "is-managed", pengine.RestartAttribute}
 	if k.declared {
 		// A new cluster sets the last three itself, so a file that lacks them does not mean to unset them.
 		k.meta, k.options = append(k.meta, "target-role"), append(k.options, "stop-all-resources", "prefer-builtin-agents", pengine.AutoRecoveryOption, pengine.StickyOption)
@@ -56,7 +56,7 @@ func KeepState(live, want *cib.Element, origin Origin) (_ *cib.Element, notes []
 // what holds a resource back, because a new cluster must not start or manage that resource either.
 func WithoutState(root *cib.Element) (_ *cib.Element, notes []string) {
 	k := newKeeper(root, root)
-	k.meta, k.stripping = []string{"maintenance"}, true
+	k.meta, k.stripping = []string{"maintenance", pengine.RestartAttribute}, true
 	bare := k.merge(nil, root)
 	k.notes, k.declared, k.listing = nil, true, true
 	k.merge(root, bare)
@@ -272,7 +272,7 @@ func (k *keeper) note(who, name, value string) {
 		holds[name] = value != "green" && value != "0"
 	}
 	switch held, known := holds[name]; {
-	case slices.Contains(ownOptions(), name), k.declared && !held && (known || !k.listing && (!k.read(name) || k.reserved(name) || agentWrites(name)) || strings.HasPrefix(name, "master-") && k.reserved(name)):
+	case slices.Contains(ownOptions(), name), name == pengine.RestartAttribute, k.declared && !held && (known || !k.listing && (!k.read(name) || k.reserved(name) || agentWrites(name)) || strings.HasPrefix(name, "master-") && k.reserved(name)):
 	case value == "":
 		k.notes = append(k.notes, fmt.Sprintf("%s stays without %s", who, name))
 	default:

@@ -2,6 +2,8 @@ package clusterfile
 
 import (
 	"context"
+	"fmt"
+	"io"
 	"slices"
 	"strings"
 
@@ -14,26 +16,46 @@ import (
 
 // Diff compares two documents as files, without secrets. It is not empty if they differ.
 func Diff(ctx context.Context, before, after *cib.Element, catalog *agentmeta.Catalog) (out []edit.DiffLine) {
-	var files []*value
+	if before.First("configuration") == nil || after.First("configuration") == nil { // roles hide it
+		return nil
+	}
 	use := forDiff
 	if a, b := lvs.Stored(before).SyncID, lvs.Stored(after).SyncID; a != b && a != 0 && b != 0 {
 		use = forDiffOfSync
 	}
-	for _, root := range []*cib.Element{before, after} {
+	var files [2]*value
+	for i, root := range []*cib.Element{before, after} {
 		root, _ = withReferences(cib.WithoutStatus(root))
-		if top, err := describe(ctx, root, catalog, Membership{}, use); err == nil {
-			files = append(files, top)
-		}
+		files[i], _ = describe(ctx, root, catalog, Membership{}, use) // what could not be applied can still be read
 	}
-	if len(files) == 2 {
-		out = diffFields(files[0], files[1], "")
-	}
-	if len(out) == 0 { // as when only a secret in the CIB differs
+	out = append(diffFields(files[0], files[1], ""), changedSecrets(before, after)...)
+	if len(out) == 0 { // the file does not show ids and other details without a meaning
 		for _, d := range plan.Diff(before, after) {
 			out = append(out, edit.DiffLine{Sign: "~", Text: d.String()})
 		}
 	}
 	return out
+}
+
+// changedSecrets names the hidden values that differ, since both files have the same reference for them.
+func changedSecrets(before, after *cib.Element) (out []edit.DiffLine) {
+	hiddenBefore, _ := withReferences(before)
+	hiddenAfter, _ := withReferences(after)
+	old, was, is := valuesIn(before), valuesIn(hiddenBefore), valuesIn(hiddenAfter)
+	mapValues(after, func(at slot, owner, _ *cib.Element, value string) string {
+		if was[at] == inCIB && is[at] == inCIB && old[at] != value {
+			out = append(out, edit.DiffLine{Sign: "~", Text: "the hidden value: " + strings.TrimSpace(at.name+" of "+owner.ID())})
+		}
+		return value
+	})
+	return out
+}
+
+// WriteDiff prints [Diff].
+func WriteDiff(ctx context.Context, w io.Writer, before, after *cib.Element, catalog *agentmeta.Catalog) {
+	for _, l := range Diff(ctx, before, after, catalog) {
+		fmt.Fprintln(w, l.Sign, l.Text)
+	}
 }
 
 func linesOf(sign, indent string, v *value) (out []edit.DiffLine) {

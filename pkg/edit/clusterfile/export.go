@@ -100,7 +100,8 @@ type exporter struct {
 	primitives map[string]*value
 }
 
-// describe returns the shortest file that builds to a configuration that means the same as root.
+// describe returns the shortest file that builds to a configuration that means the same as root. If none does, it
+// returns the longest one and an error.
 func describe(ctx context.Context, root *cib.Element, catalog *agentmeta.Catalog, m Membership, use purpose) (*value, error) {
 	x := &exporter{matcher: newMatcher(root), ctx: ctx, root: root, catalog: catalog, members: m, use: use, forms: map[object]form{}, serving: true, primitives: map[string]*value{}}
 	setup, err := lvs.Read(root)
@@ -127,7 +128,7 @@ func describe(ctx context.Context, root *cib.Element, catalog *agentmeta.Catalog
 		case !x.allGeneral:
 			x.allGeneral = true
 		default:
-			return nil, errors.Join(fmt.Errorf("this configuration has no form as a file (it would differ in %v); cibadmin -Q prints it", append(missing, extra...)), err)
+			return top, errors.Join(fmt.Errorf("this configuration has no form as a file (it would differ in %v); cibadmin -Q prints it", append(missing, extra...)), err)
 		}
 	}
 }

@@ -145,7 +145,7 @@ func (q *inquiry) reason(id string, n pengine.Node, path []string) Reason {
 		r.Cause, r.Text, r.Remedy = finding.NodeOut, "offline", "start "+node+" and its daemon"
 		return r
 	case n.StandbyOnFail():
-		r.Cause, r.Text, r.Remedy = finding.NodeOut, "in standby after a failure", "crm_resource --cleanup --node "+node
+		r.Cause, r.Text, r.Remedy = finding.NodeOut, "in standby after a failure", "quorate resource retry --all "+node
 		return r
 	case n.Standby():
 		r.Cause, r.Text, r.Remedy = finding.NodeOut, "in standby", "quorate node online "+node

@@ -36,7 +36,7 @@ Next, with UDP port 694 open between the nodes:
   3. Stop and disable pacemaker, then corosync, on all nodes.
   4. Start Quorate on all nodes. It starts in maintenance mode and finds what is running.
   5. When all nodes are online: sh status.sh quorate
-  6. Check quorate crm_mon -1A, then: quorate crm_attribute -n maintenance-mode -v false
+  6. Check quorate crm_mon -1A, then: quorate maintenance off
 `
 
 // New returns the command "import pacemaker".

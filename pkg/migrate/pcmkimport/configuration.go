@@ -87,7 +87,7 @@ func (c *conversion) checkResource(r *cib.Element) {
 		case name == "remote-node":
 			refuse(nv, "holds the guest node "+value+", and Pacemaker Remote is not supported", stay)
 		case value == "lrm://":
-			c.inCIB(diag.Warning, nv.Line, "keep /var/lib/pacemaker/lrm/secrets, or set it again with cibsecret", "the secret %s of resource %s stays in Pacemaker's files", name, r.ID())
+			c.inCIB(diag.Warning, nv.Line, "keep /var/lib/pacemaker/lrm/secrets, or set it again with quorate secret set", "the secret %s of resource %s stays in Pacemaker's files", name, r.ID())
 		}
 		return true
 	})

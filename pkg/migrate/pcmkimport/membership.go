@@ -206,7 +206,7 @@ func (c *conversion) quorum(iface string) {
 		c.directive("env", "quorum=majority")
 	}
 	for _, o := range [][2]string{
-		{"wait_for_all", "a node that starts waits for the others for initdead; with fencing, one of a pair then waits for stonith_admin --confirm"},
+		{"wait_for_all", "a node that starts waits for the others for initdead; with fencing, one of a pair then waits for quorate fence confirm"},
 		{"last_man_standing", "remove a lost node with quorate node remove"},
 		{"allow_downscale", "remove a node with quorate node remove"},
 	} {

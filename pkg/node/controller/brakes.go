@@ -163,7 +163,7 @@ func (m *Machine) noteFailedStops(g *pengine.Graph) {
 }
 
 func blockedSentence(resource, node, why string) string {
-	return fmt.Sprintf("%[1]s is blocked: its stop failed on %[2]s, and %[2]s is not fenced because %[3]s; fix the cause, make sure that it is stopped, then run: crm_resource --cleanup --resource %[1]s", resource, node, why)
+	return fmt.Sprintf("%[1]s is blocked: its stop failed on %[2]s, and %[2]s is not fenced because %[3]s; fix the cause, make sure that it is stopped, then run: quorate resource retry %[1]s", resource, node, why)
 }
 
 // EachBrake is [Brakes] with the resource that each sentence is about, or for a plan the DC.
@@ -191,7 +191,7 @@ func EachBrake(root *cib.Element, now time.Time, found func(object, sentence str
 			suffix, ok := strings.CutPrefix(name, pengine.BackoffPrefix)
 			resource, _ := failureParts(name)
 			if left := number(attrs["last-failure-"+suffix]) + number(attrs[name]) - now.Unix(); ok && down[resource] && number(attrs[name]) > 0 && left >= 0 {
-				found(resource, fmt.Sprintf("%[1]s keeps failing on %[2]s: restarts back off, next attempt there in %[3]ds; to retry now: crm_resource --cleanup --resource %[1]s", resource, node, left+1))
+				found(resource, fmt.Sprintf("%[1]s keeps failing on %[2]s: restarts back off, next attempt there in %[3]ds; to retry now: quorate resource retry %[1]s", resource, node, left+1))
 			}
 		}
 	}

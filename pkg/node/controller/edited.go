@@ -174,8 +174,8 @@ func (m *Machine) explainUnstopped(g *pengine.Graph) string {
 	for _, a := range g.Actions {
 		if at := m.unstoppedBefore(a); at.node != "" {
 			return fmt.Sprintf("%[1]s waits: %[2]s was %[4]s, has not stopped on %[3]s, and may be the same service; let the cluster stop it, "+
-				"or stop it there by hand, then run: crm_resource --%[5]s --resource %[2]s --node %[3]s", a.Primitive.ID, at.id, at.node,
-				word(m.removed(at.id), "removed", "changed"), word(m.dc.nodes[at.node].hist.hasFailed(at.id), "cleanup", "refresh"))
+				"or stop it there by hand, then run: quorate resource retry %[2]s %[3]s%[5]s", a.Primitive.ID, at.id, at.node,
+				word(m.removed(at.id), "removed", "changed"), word(m.removed(at.id), " --force", ""))
 		}
 	}
 	return ""

@@ -125,13 +125,13 @@ func (m *Machine) fence(a *pengine.GraphAction) {
 	case m.view.Has(a.Node) && action == "on":
 		why = fmt.Sprintf("%s is to be unfenced, and %s", a.Node, can)
 	case m.view.Has(a.Node):
-		why = fmt.Sprintf("%s is a member of the cluster, and %s; what depends on it waits: stop what failed there by hand and clean it up, or power %s off and confirm that with: stonith_admin --confirm %s", a.Node, can, a.Node, a.Node)
+		why = fmt.Sprintf("%s is a member of the cluster, and %s; what depends on it waits: stop what failed there by hand and clean it up, or power %s off and confirm that with: %s", a.Node, can, a.Node, ConfirmCommand(a.Node))
 	case m.dc.byName(a.Node) == nil:
-		why = fmt.Sprintf("%s is no cluster node, so it has no lease that could run out, and %s; once it is off, confirm that with: stonith_admin --confirm %s", a.Node, can, a.Node)
+		why = fmt.Sprintf("%s is no cluster node, so it has no lease that could run out, and %s; once it is off, confirm that with: %s", a.Node, can, ConfirmCommand(a.Node))
 	case m.view.Apart:
-		why = fmt.Sprintf("%s is lost, but the quorum rule lets it go on by itself (twonodes), so that its silence proves nothing, and %s; once it is off, confirm that with: stonith_admin --confirm %s", a.Node, can, a.Node)
+		why = fmt.Sprintf("%s is lost, but the quorum rule lets it go on by itself (twonodes), so that its silence proves nothing, and %s; once it is off, confirm that with: %s", a.Node, can, ConfirmCommand(a.Node))
 	case m.unbounded(a.Node):
-		why = fmt.Sprintf("%s is lost and may run resources that have no deadline, and %s; once it is off, confirm that with: stonith_admin --confirm %s", a.Node, can, a.Node)
+		why = fmt.Sprintf("%s is lost and may run resources that have no deadline, and %s; once it is off, confirm that with: %s", a.Node, can, ConfirmCommand(a.Node))
 	}
 	if why != "" {
 		m.warn("tengine", "fencing of %s (%s, action %d) waits: %s", a.Node, action, a.ID, why)
@@ -275,4 +275,9 @@ func (m *Machine) installed(v ccm.View) {
 	m.endEvidence(v)
 	m.fences.Installed(v.Instance.Number, names)
 	m.fallen(v)
+}
+
+// ConfirmCommand is the remedy for a takeover that waits. crm_mon shows it too, so it names the classic command as well.
+func ConfirmCommand(node string) string {
+	return fmt.Sprintf("quorate fence confirm %[1]s (or stonith_admin --confirm %[1]s)", node)
 }

@@ -134,7 +134,7 @@ func (m *Machine) explainRivals(g *pengine.Graph) {
 			return b.Node == at.node && (isFencing(b) || b.Primitive != nil && b.Primitive.ID == at.id && (b.Operation == "stop" || IsProbe(b)))
 		}
 		if at.node != "" && !slices.ContainsFunc(g.Actions, settles) {
-			m.stalled(fmt.Sprintf("the %[1]s of %[2]s on %[3]s waits: it has not stopped on %[4]s; stop it there by hand, then run: crm_resource --refresh --resource %[2]s --node %[4]s",
+			m.stalled(fmt.Sprintf("the %[1]s of %[2]s on %[3]s waits: it has not stopped on %[4]s; stop it there by hand, then run: quorate resource retry %[2]s %[4]s",
 				a.Operation, cib.BaseID(at.id), a.Node, at.node))
 			return
 		}

@@ -111,7 +111,7 @@ func (s *strike) waits(m *Machine) string {
 	if s.attempts >= s.limit {
 		left = fmt.Sprintf("after %d attempts (stonith-max-attempts) %s", s.attempts, left)
 	}
-	return fmt.Sprintf("the fence devices have failed: %s; %s; once it is off, confirm that with: stonith_admin --confirm %s", strings.Join(s.failures, "; "), left, s.target)
+	return fmt.Sprintf("the fence devices have failed: %s; %s; once it is off, confirm that with: quorate fence confirm %s", strings.Join(s.failures, "; "), left, s.target)
 }
 
 // chance is a part of a span: another for each node and each time.

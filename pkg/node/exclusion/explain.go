@@ -27,11 +27,11 @@ func (r *Rules) Explain(p *Plan, s Situation, id string, apart bool) []string {
 		deadline = "none: a node without quorum keeps it until another announces it, and takes it when nobody answers for it"
 		guarantee = "not guaranteed, as " + WithoutQuorum + "=" + Serve + " asks: two nodes have it while they cannot reach each other on its network"
 	case apart && r.Fencing:
-		deadline = "none: each half of a partitioned pair has quorum, so it moves only after fencing or stonith_admin --confirm"
+		deadline = "none: each half of a partitioned pair has quorum, so it moves only after fencing or quorate fence confirm"
 	case t.Keep:
-		deadline = "none: it keeps running without quorum, and moves only after fencing or stonith_admin --confirm"
+		deadline = "none: it keeps running without quorum, and moves only after fencing or quorate fence confirm"
 	case t.Deadline == 0:
-		deadline = fmt.Sprintf("none: its stop begins %v after the last contact with a quorum and has its full timeout; it moves only after fencing or stonith_admin --confirm", after(t.Begin))
+		deadline = fmt.Sprintf("none: its stop begins %v after the last contact with a quorum and has its full timeout; it moves only after fencing or quorate fence confirm", after(t.Begin))
 	case t.Address:
 		deadline = fmt.Sprintf("the address is removed within %v of the last contact with a quorum, and may move after %v", after(t.Deadline), s.Timing.Takeover)
 	default:

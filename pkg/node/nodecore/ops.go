@@ -17,12 +17,12 @@ func Sign(op cib.Op, now time.Time, self string) []byte {
 
 // AddNode is the change that writes a node into the configuration.
 func AddNode(e controller.AddNode) cib.Op {
-	return cib.Op{Verb: cib.VerbCreate, Scope: "nodes", Client: "crmd", XML: cib.New("node", "id", e.ID, "uname", e.Name)}
+	return cib.Op{Verb: cib.VerbCreate, Scope: "nodes", Client: "crmd", Why: "Add the node " + e.Name, XML: cib.New("node", "id", e.ID, "uname", e.Name)}
 }
 
 // Identify is the change that writes which program and version the DC is.
 func Identify(e controller.Identify) cib.Op {
-	return cib.Op{Verb: cib.VerbModify, Scope: "crm_config", AllowCreate: true, Client: "crmd", XML: e.Config}
+	return cib.Op{Verb: cib.VerbModify, Scope: "crm_config", AllowCreate: true, Client: "crmd", Why: "Set the options that the DC maintains", XML: e.Config}
 }
 
 // ForgetTicket is the change that takes a ticket out if it is still as it was.

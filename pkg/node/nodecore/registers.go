@@ -133,7 +133,7 @@ func (n *Node) unfencedPeer() string {
 // writeRefusal returns why this view takes no write, or nil.
 func (n *Node) writeRefusal() error {
 	if peer := n.unfencedPeer(); peer != "" {
-		return fmt.Errorf("%[1]s may have a newer record or go on with this one: wait until it is back or fenced, or power it off and run stonith_admin --confirm %[1]s", peer)
+		return fmt.Errorf("%[1]s may have a newer record or go on with this one: wait until it is back or fenced, or power it off and run quorate fence confirm %[1]s", peer)
 	}
 	absent := slices.Concat(n.view.Lost, slices.DeleteFunc(slices.Clone(n.view.Arbiters), func(name string) bool {
 		return slices.ContainsFunc(n.view.PresentArbiters, func(m ccm.Member) bool { return m.Name == name })

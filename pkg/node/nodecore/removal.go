@@ -19,7 +19,7 @@ func (h votingHost) Propose(id string, op []byte, done func(error)) {
 	}
 	if c, ok := DecodeVoter(op); ok && c.Remove {
 		if h.node.takeTerms(); h.node.Controller.Unproven(c.Name).Longest() > 0 {
-			done(fmt.Errorf("%[1]s may still be running resources; power it off, then run stonith_admin --confirm %[1]s: %[2]w", c.Name, agree.ErrVoters))
+			done(fmt.Errorf("%[1]s may still be running resources; power it off, then run quorate fence confirm %[1]s: %[2]w", c.Name, agree.ErrVoters))
 			return
 		}
 	}

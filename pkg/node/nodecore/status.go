@@ -76,7 +76,7 @@ func (n *Node) unguarded() string {
 		if n.pub.guardErr != nil {
 			stale = "; its deadlines stay as they were, even if maintenance begins or ends"
 		}
-		return fmt.Sprintf("%s cannot record its resources for its guard, and starts none (%v)%s; make room there, then run crm_resource --cleanup", n.self, err, stale)
+		return fmt.Sprintf("%s cannot record its resources for its guard, and starts none (%v)%s; make room there, then run quorate resource retry --all", n.self, err, stale)
 	}
 	return ""
 }
@@ -110,7 +110,7 @@ func (n *Node) resetRisk(id string) string {
 	if deadline := n.planFor(id).Deadline(id); !n.cfg.Means.Reset || deadline == 0 || deadline >= needs {
 		return ""
 	}
-	remedy := fmt.Sprintf("crm_resource --resource %s --meta --set-parameter %s --parameter-value %.0fs", id, exclusion.ReleaseTimeout, exclusion.ReleaseFor(needs).Seconds())
+	remedy := fmt.Sprintf("quorate resource set %[1]s --meta %[2]s=%.0[3]fs (or crm_resource --resource %[1]s --meta --set-parameter %[2]s --parameter-value %.0[3]fs)", id, exclusion.ReleaseTimeout, exclusion.ReleaseFor(needs).Seconds())
 	if controller.Option(n.root, controller.OptionHaresources) != "" {
 		remedy = "a release_timeout in ha.cf that fits its stop"
 	}
@@ -229,7 +229,7 @@ func (n *Node) awaited(node string) (out []string) {
 		out = append(out, fmt.Sprintf("%s is lost and may still be stopping %s: the takeover waits that much longer than usual", node, brief(bounded)))
 	}
 	if len(unbounded) > 0 {
-		out = append(out, fmt.Sprintf("%[1]s is lost and may still be running %[2]s, without a deadline: the takeover waits until %[1]s is back or fenced; if it is off, run: stonith_admin --confirm %[1]s", node, brief(unbounded)))
+		out = append(out, fmt.Sprintf("%[1]s is lost and may still be running %[2]s, without a deadline: the takeover waits until %[1]s is back or fenced; if it is off, run: %[3]s", node, brief(unbounded), controller.ConfirmCommand(node)))
 	}
 	return out
 }
@@ -256,7 +256,7 @@ func (n *Node) Explain(id string) []string {
 		out[len(out)-1] = "exclusion: not guaranteed: " + strings.Join(why, "; ")
 	}
 	if n.outOfReach(id) {
-		out = append(out, "out of reach: force cannot release it, only a stop that runs to its end can; if it was started by hand or before an upgrade, run: crm_resource --restart --resource "+id)
+		out = append(out, "out of reach: force cannot release it, only a stop that runs to its end can; if it was started by hand or before an upgrade, run: quorate resource restart "+id)
 	}
 	if risk := n.resetRisk(id); risk != "" && n.unreachable[id] {
 		out = append(out, risk)

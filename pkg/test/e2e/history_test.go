@@ -28,7 +28,7 @@ func TestMemory(t *testing.T) {
 	c.ok("litsha23", "crm_attribute", "-n", "no-quorum-policy", "-v", "ignore")
 	c.ok("litsha23", "cibadmin", "-D", "-o", "resources", "-X", `<primitive id="one"/>`)
 	c.ok("litsha23", "cibadmin", "-M", "-X", `<cib validate-with="pacemaker-4.0"/>`)
-	c.says("litsha22", []string{"quorate", "cib", "diff", v1}, `/primitive[@id='one']: is gone`, `no-quorum-policy`)
+	c.says("litsha22", []string{"quorate", "cib", "diff", v1}, "-   one:", `no-quorum-policy`)
 	c.says("litsha22", []string{"quorate", "cib", "show", v1}, `<primitive id="one"`)
 
 	// What another node missed is there when it has caught up.
@@ -53,7 +53,7 @@ func TestMemory(t *testing.T) {
 	want = strings.Replace(want, `<constraints/>`, `<constraints><rsc_location id="l" rsc="two" node="litsha22" score="10"/></constraints>`, 1)
 	c.write("litsha22", "/var/lib/new.xml", want, os.FileMode(0o600))
 	got := c.ok("litsha22", "quorate", "cib", "plan", "/var/lib/new.xml", "--out", "/var/lib/plan.xml")
-	for _, text := range []string{"Changes of configuration " + v2 + ":\n", `primitive[@id='two']: is new`, "* Start      two     ( litsha22 )"} {
+	for _, text := range []string{"Changes of configuration " + v2 + ":\n", "+   two:", "* Start      two     ( litsha22 )"} {
 		if !strings.Contains(got, text) {
 			t.Errorf("the plan does not say %q:\n%s", text, got)
 		}

@@ -117,7 +117,7 @@ func (m *manualLab) script(place, text string) {
 		names = m.names
 	}
 	// What a user would paste or type.
-	text = strings.NewReplacer("TOKEN", m.token, "# paste the token", "<<<"+m.token, "cibsecret ", "<<<SECRET cibsecret ").Replace(text)
+	text = strings.NewReplacer("TOKEN", m.token, "# paste the token", "<<<"+m.token, "quorate secret set ", "<<<SECRET quorate secret set ").Replace(text)
 	for _, name := range names {
 		r := m.runWithin(3*patience, name, "bash", "-ec", "systemctl() { :; }\n"+text)
 		// These two exit with 1 for a finding.

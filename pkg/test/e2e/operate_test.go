@@ -76,10 +76,10 @@ func TestEditCommands(t *testing.T) {
 	run(105, "resource add x IPadr", "did you mean IPaddr?")
 	run(105, "resource move vpi litsha22", "did you mean vip?")
 	run(65, "attrd_updater -n big -U $(printf %070000d 1)", "the limit is 65536")
-	run(0, "node standby litsha21 --dry-run", "Move", `name="standby"`)
+	run(0, "node standby litsha21 --dry-run", "Move", "standby: ")
 	run(0, "resource remove vip --dry-run", "would be removed")
 	if _, err := os.Stat("/usr/lib/ocf/resource.d/heartbeat/podman"); err == nil {
-		run(0, "resource add box podman image=box --dry-run", `name="release-timeout" value="100s"`, "the takeover waits")
+		run(0, "resource add box podman image=box --dry-run", "release-timeout: 100s", "the takeover waits")
 	} else {
 		t.Log("SKIPPED: resource-agents is not installed")
 	}

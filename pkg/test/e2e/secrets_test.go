@@ -81,7 +81,7 @@ func TestSecretNamesInEveryOutput(t *testing.T) {
 	masks("events", c.printed(a, "quorate events; quorate cib log"))
 	masks("the logs", c.log(directors[0])+c.log(directors[1])+c.log(directors[2]))
 	c.says(a, []string{"cibadmin", "-Q"}, `name="password" value="hush-one-0"`)
-	c.says(a, []string{"sh", "-c", set + "password=other; quorate cib diff " + version}, `value was "****" and is "****"`)
+	c.says(a, []string{"sh", "-c", set + "password=other; quorate cib diff " + version}, "~ the hidden value: password of db")
 }
 
 // TestSecretReachesAnOCFAgent: in its environment only, and root sees its output as it is.

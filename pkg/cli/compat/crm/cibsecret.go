@@ -2,6 +2,7 @@ package crm
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -9,15 +10,16 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/quorate/quorate/agents"
-	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/auth/mask"
 	"github.com/quorate/quorate/pkg/auth/secrets"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/admin"
 	"github.com/quorate/quorate/pkg/cli/compat/crmresource"
+	"github.com/quorate/quorate/pkg/cli/runner"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/client/adminapi"
-	"github.com/quorate/quorate/pkg/lvs"
+	"github.com/quorate/quorate/pkg/config/plan"
+	"github.com/quorate/quorate/pkg/edit"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
@@ -26,13 +28,11 @@ import (
 
 // secretCall is one use of the command.
 type secretCall struct {
-	env            *cli.Env
-	noCIB          bool
-	resource, name string
+	env   *cli.Env
+	noCIB bool
+	edit.Parameter
 	// inCIB is the parameter's value in the CIB, "" if it has none.
 	inCIB string
-	// ofDirector tells that the parameter is a setting of a virtual service.
-	ofDirector bool
 }
 
 // NewCibSecret returns the command.
@@ -67,7 +67,8 @@ of the resource lvs-director.`,
 
 func (c *secretCall) run(ctx context.Context, args []string) error {
 	if len(args) == 1 && args[0] == "sync" {
-		return c.store(ctx)
+		_, err := adminapi.Call(ctx, c.env.RunDir, "", adminapi.Request{Action: adminapi.SetSecrets})
+		return err
 	}
 	verbs := map[string]func(context.Context) error{"get": c.get, "check": c.check, "stash": c.stash, "unstash": c.unstash, "delete": c.delete,
 		"set": func(ctx context.Context) error { return c.set(ctx, args[3:]) }}
@@ -75,12 +76,10 @@ func (c *secretCall) run(ctx context.Context, args []string) error {
 		return exitcode.Errorf(exitcode.Usage, "usage: cibsecret [-C] set|get|check|stash|unstash|delete RESOURCE PARAMETER [VALUE], or cibsecret sync")
 	}
 	verb := args[0]
-	c.resource, c.name = args[1], args[2]
-	switch {
-	case c.resource == "" || c.name == "" || strings.ContainsAny(c.resource+c.name, " \t\r\n/=:"):
-		return exitcode.Errorf(exitcode.Usage, "cibsecret: give the resource, the parameter's name and the value as separate arguments")
-	case strings.HasPrefix(c.name, "pcmk_"):
-		return exitcode.Errorf(exitcode.Usage, "cibsecret: the cluster itself reads %s, so it cannot be secret", c.name)
+	c.Resource, c.Name = args[1], args[2]
+	switch err := c.Check(); {
+	case err != nil:
+		return fmt.Errorf("cibsecret: %w", err)
 	case c.noCIB && strings.HasSuffix(verb, "stash"):
 		return exitcode.Errorf(exitcode.Usage, "cibsecret: %s needs the CIB and cannot be used with -C", verb)
 	case !c.noCIB:
@@ -88,7 +87,7 @@ func (c *secretCall) run(ctx context.Context, args []string) error {
 			return err
 		}
 		if verb != "set" && verb != "stash" && c.inCIB != secrets.Placeholder {
-			return exitcode.Errorf(exitcode.Config, "cibsecret: %s is not a secret parameter of %s", c.name, c.resource)
+			return exitcode.Errorf(exitcode.Config, "cibsecret: %s is not a secret parameter of %s", c.Name, c.Resource)
 		}
 	}
 	return verbs[verb](ctx)
@@ -99,32 +98,10 @@ func (c *secretCall) readCIB(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var rsc *cib.Element
-	doc.Root.Path("configuration", "resources").Walk(func(e *cib.Element) bool {
-		if e.Name == "primitive" && e.ID() == c.resource {
-			rsc = e
-		}
-		return rsc == nil
-	})
-	if rsc == nil {
-		return exitcode.Errorf(exitcode.NoSuchObject, "cibsecret: there is no primitive resource %s; use -C for one that does not exist", c.resource)
-	}
-	if c.ofDirector = lvs.Director(doc.Root) == rsc && strings.HasPrefix(c.name, "lvs."); c.ofDirector {
-		return c.readCheckPassword(doc.Root)
-	}
-	if agents.IsAddress(rsc.Get("class"), rsc.Get("provider"), rsc.Get("type")) {
-		return exitcode.Errorf(exitcode.Usage, "cibsecret: the cluster itself reads the parameters of an address, so they cannot be secret")
-	}
-	for _, set := range rsc.All("instance_attributes") {
-		for _, nv := range set.All("nvpair") {
-			if nv.Get("name") != c.name {
-				continue
-			}
-			if c.inCIB != "" && c.inCIB != nv.Get("value") {
-				return exitcode.Errorf(exitcode.Multiple, "cibsecret: %s has several values for %s, and a secret has only one", c.resource, c.name)
-			}
-			c.inCIB = nv.Get("value")
-		}
+	if c.inCIB, err = c.Value(doc.Root); errors.Is(err, edit.ErrUnknown) {
+		return exitcode.Errorf(exitcode.NoSuchObject, "cibsecret: %w\nFor one that does not exist, use -C", err)
+	} else if err != nil {
+		return fmt.Errorf("cibsecret: %w", err)
 	}
 	return nil
 }
@@ -142,18 +119,20 @@ func (c *secretCall) crmResource(ctx context.Context, args ...string) error {
 
 // writeCIB sets the parameter; "" removes it.
 func (c *secretCall) writeCIB(ctx context.Context, value string) error {
-	switch {
-	case c.ofDirector:
-		return c.writeCheckPassword(ctx, value)
-	case value == "":
-		return c.crmResource(ctx, "--resource="+c.resource, "--delete-parameter="+c.name)
+	doc, err := source.Load(ctx, c.env, source.Source{})
+	if err != nil {
+		return err
 	}
-	return c.crmResource(ctx, "--resource="+c.resource, "--set-parameter="+c.name, "--parameter-value="+value)
-}
-
-func (c *secretCall) store(ctx context.Context, entries ...secrets.Entry) error {
-	_, err := adminapi.Call(ctx, c.env.RunDir, "", adminapi.Request{Action: adminapi.SetSecrets, Secrets: entries})
-	return err
+	change, err := c.Set(doc.Root, value)
+	if err != nil {
+		return runner.Coded(fmt.Errorf("cibsecret: %w", err))
+	}
+	op, err := plan.Change(plan.Lasting(change.Live), plan.Lasting(change.Want), change.Title)
+	if op == nil || err != nil {
+		return err
+	}
+	op.Expect = "" // the patch names what it changes, so other changes meanwhile do no harm
+	return source.Edit(ctx, c.env, *op)
 }
 
 // value is what an agent on this node would get.
@@ -161,11 +140,11 @@ func (c *secretCall) value(ctx context.Context) (string, error) {
 	if r, err := adminapi.Call(ctx, c.env.RunDir, "", adminapi.Request{Action: adminapi.Inspect}); err == nil {
 		os.Setenv(secrets.Env, secrets.File(r.StateDir))
 	}
-	params, err := secrets.Resolve(c.resource, map[string]string{c.name: secrets.Placeholder})
+	params, err := secrets.Resolve(c.Resource, map[string]string{c.Name: secrets.Placeholder})
 	if err != nil {
 		return "", exitcode.Errorf(exitcode.NoSuchObject, "cibsecret: %w", err)
 	}
-	return params[c.name], nil
+	return params[c.Name], nil
 }
 
 func (c *secretCall) get(ctx context.Context) error {
@@ -185,7 +164,7 @@ func (c *secretCall) check(ctx context.Context) error {
 func (c *secretCall) set(ctx context.Context, given []string) (err error) {
 	value := strings.Join(given, "")
 	if len(given) == 0 {
-		if value, err = cli.ReadSecret(c.env, fmt.Sprintf("%s of %s: ", c.name, c.resource)); err != nil {
+		if value, err = cli.ReadSecret(c.env, fmt.Sprintf("%s of %s: ", c.Name, c.Resource)); err != nil {
 			return err
 		}
 	}
@@ -193,11 +172,11 @@ func (c *secretCall) set(ctx context.Context, given []string) (err error) {
 		return exitcode.Errorf(exitcode.DataErr, "cibsecret: %w", err)
 	}
 	old, _ := c.value(ctx) // without one nothing is replaced
-	if err := c.store(ctx, secrets.Entry{Resource: c.resource, Name: c.name, Value: value}); err != nil {
+	if err := admin.StoreSecret(ctx, c.env, c.Parameter, value); err != nil {
 		return err
 	}
-	if c.inCIB == secrets.Placeholder && old != "" && old != value && !c.ofDirector && !mask.Secret(c.name) {
-		fmt.Fprintf(c.env.Stderr, "Warning: if %s is running and its agent finds the service by %s, its monitor may now miss it and cause a restart. Change such a value while the resource is stopped.\n", c.resource, c.name)
+	if c.inCIB == secrets.Placeholder && old != "" && old != value && !c.OfService() && !mask.Secret(c.Name) {
+		fmt.Fprintf(c.env.Stderr, "Warning: if %s is running and its agent finds the service by %s, its monitor may now miss it and cause a restart. Change such a value while the resource is stopped.\n", c.Resource, c.Name)
 	}
 	if c.noCIB || c.inCIB == secrets.Placeholder {
 		return nil
@@ -211,9 +190,9 @@ func (c *secretCall) set(ctx context.Context, given []string) (err error) {
 func (c *secretCall) stash(ctx context.Context) error {
 	switch c.inCIB {
 	case "":
-		return exitcode.Errorf(exitcode.NoSuchObject, "cibsecret: %s has no parameter %s", c.resource, c.name)
+		return exitcode.Errorf(exitcode.NoSuchObject, "cibsecret: %s has no parameter %s", c.Resource, c.Name)
 	case secrets.Placeholder:
-		return exitcode.Errorf(exitcode.Exists, "cibsecret: %s of %s is secret already", c.name, c.resource)
+		return exitcode.Errorf(exitcode.Exists, "cibsecret: %s of %s is secret already", c.Name, c.Resource)
 	}
 	return c.set(ctx, []string{c.inCIB})
 }
@@ -242,7 +221,7 @@ func (c *secretCall) delete(ctx context.Context) error {
 // the CIB causes: the stop runs with the old parameters and may need it.
 func (c *secretCall) forget(ctx context.Context) error {
 	if !c.noCIB && c.crmResource(ctx, "--wait", "--timeout=5min") != nil {
-		return exitcode.Errorf(exitcode.Timeout, "cibsecret: the CIB is changed, but the cluster is still busy, so the value stays; later run: cibsecret -C delete %s %s", c.resource, c.name)
+		return exitcode.Errorf(exitcode.Timeout, "cibsecret: the CIB is changed, but the cluster is still busy, so the value stays; later run: cibsecret -C delete %s %s", c.Resource, c.Name)
 	}
-	return c.store(ctx, secrets.Entry{Resource: c.resource, Name: c.name})
+	return admin.StoreSecret(ctx, c.env, c.Parameter, "")
 }

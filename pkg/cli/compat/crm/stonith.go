@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/auth/secrets"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/admin"
 	"github.com/quorate/quorate/pkg/cli/compat"
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/fencing"
@@ -122,7 +123,7 @@ func (c *stonithCall) run(ctx context.Context) error {
 	case 'h':
 		return c.last(ctx)
 	case 'C':
-		return c.confirm(ctx)
+		return admin.ConfirmOff(ctx, c.env, c.arg)
 	}
 	if strings.IndexByte("FUB", c.command) >= 0 {
 		return c.fence(ctx)

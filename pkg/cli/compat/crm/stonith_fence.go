@@ -7,7 +7,6 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli/compat"
-	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
@@ -37,32 +36,7 @@ func (c *stonithCall) fence(ctx context.Context) error {
 			return nil
 		}
 	}
-	since := fencing.Next(events)
-	if _, err := c.daemon(ctx, &client.Request{Verb: client.VerbFence, Node: c.arg, Action: action}); err != nil {
-		return err
-	}
-	for {
-		events, err := c.events(ctx, c.arg)
-		if err != nil && ctx.Err() == nil {
-			return err
-		}
-		for _, e := range events {
-			switch {
-			case !e.Ends(c.arg, action, since):
-			case e.Does(action):
-				return nil
-			case e.Status == fencing.Failed:
-				return exitcode.Errorf(exitcode.Error, "%s %s failed: %s", c.verb(), c.arg, e.Reason)
-			default:
-				return exitcode.Errorf(exitcode.Error, "%s %s was overtaken by %s of it by %s, which %s of %s wanted: look whether it is as you want it, and ask again if not", c.verb(), c.arg, e.Verb(), e.Delegate, e.Client, e.Origin)
-			}
-		}
-		select {
-		case <-ctx.Done():
-			return exitcode.Errorf(exitcode.Timeout, "%s %s has not ended within %s, and may still: see stonith_admin --history %s", c.verb(), c.arg, c.timeout, c.arg)
-		case <-time.After(200 * time.Millisecond):
-		}
-	}
+	return c.cluster().Do(ctx, c.arg, action, c.verb()+" "+c.arg)
 }
 
 // verb is the long name of the command.

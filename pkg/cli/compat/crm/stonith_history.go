@@ -3,65 +3,27 @@ package crm
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli/compat"
 	"github.com/quorate/quorate/pkg/cli/compat/crmmon"
 	"github.com/quorate/quorate/pkg/cli/source"
-	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/edit/fence"
 	"github.com/quorate/quorate/pkg/fencing"
-	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
 // everyNode stands for all nodes in --history.
 const everyNode = "*"
 
-// daemon asks the cluster; one whose DC is still gathering its members is asked
-// again.
-func (c *stonithCall) daemon(ctx context.Context, req *client.Request) (*client.Response, error) {
-	d, err := client.Dial(c.env.RunDir)
-	if err != nil {
-		return nil, err
-	}
-	defer d.Close()
-	for {
-		resp, err := d.Do(ctx, req)
-		if exitcode.Of(err) != exitcode.Unavailable {
-			return resp, err
-		}
-		select {
-		case <-ctx.Done():
-			return nil, err
-		case <-time.After(time.Second):
-		}
-	}
-}
-
-// confirm tells the cluster that a node is down.
-func (c *stonithCall) confirm(ctx context.Context) error {
-	resp, err := c.daemon(ctx, &client.Request{Verb: client.VerbConfirm, Node: c.arg})
-	if err != nil || resp.KeepDown == 0 {
-		return err
-	}
-	fmt.Fprintf(c.env.Stderr, "Confirmed. Do not start Quorate on %s for %s: it may still take this node for down. Waiting for that.\n", c.arg, resp.KeepDown)
-	time.Sleep(resp.KeepDown) // beyond --timeout too: success says that the node may be started
-	return nil
-}
+func (c *stonithCall) cluster() fence.Cluster { return fence.Cluster{RunDir: c.env.RunDir} }
 
 // events are the fencing operations that the cluster remembers of a node, or of all.
-func (c *stonithCall) events(ctx context.Context, node string) (out []fencing.Event, err error) {
-	resp, err := c.daemon(ctx, &client.Request{Verb: client.VerbStatus})
-	if err != nil {
-		return nil, err
+func (c *stonithCall) events(ctx context.Context, node string) ([]fencing.Event, error) {
+	if node == everyNode {
+		node = ""
 	}
-	for _, e := range resp.Status.Fencing {
-		if node == everyNode || e.Target == node {
-			out = append(out, e)
-		}
-	}
-	return out, nil
+	return c.cluster().History(ctx, node)
 }
 
 // history tells what was fenced: with -V everything, without the newest of each node
@@ -73,8 +35,7 @@ func (c *stonithCall) history(ctx context.Context) error {
 			node = ""
 		}
 		c.t.Printf("cleaning up fencing-history for node %s\n", c.arg)
-		_, err := c.daemon(ctx, &client.Request{Verb: client.VerbForgetFencing, Node: node})
-		return err
+		return c.cluster().Forget(ctx, node)
 	}
 	if c.broadcast {
 		c.t.Printf("gather fencing-history from all nodes\n")

@@ -8,12 +8,8 @@ import (
 	"github.com/quorate/quorate/pkg/auth/mask"
 )
 
-// DiffLine is one line of XML; Sign is "+", "-", or " " for an enclosing element.
-type DiffLine struct{ Sign, Text string }
-
-// Diff compares the configurations of two documents, with secrets masked. Elements are
-// paired by tag and id.
-func Diff(before, after *cib.Element) []DiffLine {
+// xmlDiff shows the elements that a change touches, with their ids, which a preview leaves out.
+func xmlDiff(before, after *cib.Element) []DiffLine {
 	return diffChildren(before.First("configuration"), after.First("configuration"), "")
 }
 
