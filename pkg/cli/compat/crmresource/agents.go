@@ -113,19 +113,39 @@ func (c *call) alternatives(context.Context) error {
 	return nil
 }
 
+func ocfAgents(provider string) []string {
+	list := programs(filepath.Join(ocfRoot(), "resource.d", provider))
+	if provider == "quorate" {
+		for _, p := range ocfProviders() {
+			if p != provider {
+				list = without(list, ocfAgents(p))
+			}
+		}
+	}
+	return list
+}
+
+func without(list, taken []string) []string {
+	return slices.DeleteFunc(list, func(name string) bool {
+		return slices.ContainsFunc(taken, func(t string) bool { return strings.EqualFold(name, t) })
+	})
+}
+
 // agentsOf lists the agents of a standard and, of OCF, a provider ("" is all).
+// pcs takes a short name, in any case, only if one list has it. So the two lists that
+// Pacemaker lacks, ocf:quorate and heartbeat, leave out the names of other OCF agents.
 func agentsOf(ctx context.Context, standard, provider string) (out []string) {
 	switch standard {
 	case "ocf":
 		for _, p := range ocfProviders() {
 			if provider == "" || provider == p {
-				out = append(out, programs(filepath.Join(ocfRoot(), "resource.d", p))...)
+				out = append(out, ocfAgents(p)...)
 			}
 		}
 	case "lsb":
 		return programs(lsbDir)
 	case "heartbeat":
-		return programs(heartbeatDir)
+		return without(programs(heartbeatDir), agentsOf(ctx, "ocf", ""))
 	case "systemd":
 		return units()
 	case "service":

@@ -35,3 +35,27 @@ func TestFenceAgentsOfPath(t *testing.T) {
 		}
 	}
 }
+
+func TestShortNameIsListedOnce(t *testing.T) {
+	root := t.TempDir()
+	t.Setenv("OCF_ROOT", root)
+	defer func(dir string) { heartbeatDir = dir }(heartbeatDir)
+	heartbeatDir = filepath.Join(root, "ha.d")
+	for dir, names := range map[string]string{"resource.d/heartbeat": "IPaddr2 Xinetd", "resource.d/pacemaker": "ping",
+		"resource.d/quorate": "IPaddr2 Track ping portblock", "ha.d": "IPaddr2 mine portblock xinetd"} {
+		if err := os.MkdirAll(filepath.Join(root, dir), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		for name := range strings.FieldsSeq(names) {
+			if err := os.WriteFile(filepath.Join(root, dir, name), nil, 0o755); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	for spec, want := range map[string]string{"ocf:heartbeat": "IPaddr2 Xinetd", "ocf:pacemaker": "ping", "ocf:quorate": "Track portblock", "heartbeat": "mine"} {
+		standard, provider, _ := strings.Cut(spec, ":")
+		if got := strings.Join(agentsOf(t.Context(), standard, provider), " "); got != want {
+			t.Errorf("%s lists %q, want %q", spec, got, want)
+		}
+	}
+}
