@@ -1,0 +1,92 @@
+package daemon
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/sys/atomicfile"
+	"github.com/quorate/quorate/pkg/sys/bounded"
+)
+
+// pcs runs the commands in /usr/sbin, and takes the names of the nodes from corosync.conf alone.
+const (
+	pcsCommand  = "/usr/sbin/cibadmin"
+	pcsNodeList = "/etc/corosync/corosync.conf"
+)
+
+// nodeListMark begins a file that the daemon may replace. The scripts of quorate-compat know it too.
+const nodeListMark = "# Written by Quorate for pcs. Changes are lost unless you delete this line.\n"
+
+// confWord is what corosync.conf can hold as a value: it has no quoting.
+var confWord = regexp.MustCompile(`^[^\s{}#]+$`)
+
+// keepNodeList tells pcs the nodes, on a machine where pcs would run this program.
+func (d *Daemon) keepNodeList(ctx context.Context) {
+	tick := time.NewTicker(fileLook)
+	defer tick.Stop()
+	said := false
+	for root, news := d.current(); root != nil; {
+		if answersPcs() {
+			err := writeNodeList(pcsNodeList, nodeList(d.info.conf.Cluster, root))
+			if err != nil && !said {
+				d.log.Warn(fmt.Sprintf("pcs may not know the nodes: %v", err))
+			}
+			said = err != nil
+		}
+		select {
+		case <-news:
+			root, news = d.current()
+		case <-tick.C:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func answersPcs() bool {
+	self, _ := installedProgram()
+	ours, _ := os.Stat(self) // nothing is the same file as a missing one
+	theirs, _ := os.Stat(pcsCommand)
+	return os.SameFile(ours, theirs)
+}
+
+// nodeList returns a corosync.conf. Corosync refuses its transport, so it cannot start a second cluster.
+func nodeList(cluster string, root *cib.Element) []byte {
+	if !confWord.MatchString(cluster) {
+		cluster = stackName
+	}
+	text := fmt.Appendf(nil, "%stotem {\n    version: 2\n    cluster_name: %s\n    transport: %s\n}\n\nnodelist {\n", nodeListMark, cluster, stackName)
+	for i, n := range root.Path("configuration", "nodes").All("node") {
+		if name, kind := n.Get("uname"), n.Get("type"); kind != "ping" && kind != "remote" && confWord.MatchString(name) {
+			text = fmt.Appendf(text, "    node {\n        name: %s\n        ring0_addr: %[1]s\n        nodeid: %d\n    }\n", name, i+1)
+		}
+	}
+	return append(text, "}\n"...)
+}
+
+// writeNodeList leaves alone whatever somebody else has put at path.
+func writeNodeList(path string, text []byte) error {
+	// "pcs config" fails without this folder, which goes with Corosync's package.
+	if err := os.MkdirAll(filepath.Join(filepath.Dir(path), "uidgid.d"), 0o755); err != nil {
+		return err
+	}
+	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
+		old, err := bounded.ReadFile(path, bounded.State)
+		if err != nil || bytes.Equal(old, text) {
+			return err
+		}
+		if !bytes.HasPrefix(old, []byte(nodeListMark)) {
+			return fmt.Errorf("it reads them from %s, which is Corosync's; move that file away, and Quorate writes one", path)
+		}
+	}
+	// After a power cut, an empty file would count as somebody else's.
+	return atomicfile.Durable(path, text, 0o644)
+}
