@@ -9,7 +9,7 @@ PACKAGING := pkg/sys/packaging
 .PHONY: lab-vm accounts seed-checklist sim-campaign sim-plants help build install demo campaign test test-short check fmt-check vet bench bench-pengine fuzz fuzz-long fuzz-oracle fuzz-corpus session-oracle text-oracle text-random clean
 
 help: ## list the targets
-	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sort | awk -F ':.*## ' '{printf "  %-14s %s\n", $$1, $$2}'
+	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sort | awk -F ':.*## ' '{printf "  %-14s %s\n", $$1, $$2}'
 
 build: ## build bin/quorate, one static binary
 	CGO_ENABLED=0 $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o bin/quorate ./cmd/quorate
@@ -25,10 +25,10 @@ ARCH ?= amd64
 DIST ?= dist
 FORMATS ?= deb rpm tar
 .PHONY: uninstall package package-test cross
-package: build ## write debs, rpms, a tarball and SHA256SUMS to dist/ (ARCH="amd64 arm64 s390x ppc64le")
+package: build ## write debs, rpms and a tarball to dist/, which is also an apt and a dnf repository (ARCH="amd64 arm64 s390x ppc64le"; SIGNING_KEY=ID signs)
 	GO='$(GO)' LDFLAGS='$(LDFLAGS)' FORMATS='$(FORMATS)' $(PACKAGING)/package.sh $(BIN) $(DIST) $(ARCH)
 
-package-test: package ## check the packages: lintian, file conflicts, pcs and crmsh, the demo (needs root)
+package-test: package ## check the packages: lintian, file conflicts, the repositories, the Ansible role, pcs and crmsh, the demo (needs root)
 	QUORATE_DIST=$(abspath $(DIST)) $(GO) test -count=1 ./$(PACKAGING)
 
 CROSS ?= arm64 s390x ppc64le arm
@@ -127,6 +127,20 @@ lab-kernel: export CGO_ENABLED = 0
 lab-kernel: override ALLOWED_SKIPS = /dev/null
 lab-kernel: vm-packages ## the part of lab-vm that runs the packages' own tests of IPVS, agents and the watchdog
 	@{ $(call gotest,-p 1 -run 'Kernel|LVS|Session|Portblock' -exec "$(KERNEL_VM)" ./pkg/daemon/guard ./pkg/lvs/ipvs ./pkg/cli/compat/ipvsadm ./agents) } | $(report)
+
+DEBIAN13 ?= $(HOME)/.cache/quorate/debian13
+DEBIAN13_PACKAGES = systemd,systemd-sysv,dbus,libpam-systemd,iproute2,nftables,iputils-ping,procps,curl,openssl,ansible-core,pcs,crmsh,pacemaker,resource-agents,fence-agents-ipmilan,openipmi,nginx-light,promtool,postgresql,pgbackrest
+DEBIAN13_TESTS ?= ^Test(Manual(GettingStarted|Administration|PostgreSQL)|CheckedAddress|VirtualService|AnsibleRole|PcsAndCrmshAsInstalled)$$
+$(DEBIAN13):
+	mkdir -p $(@D) && rm -rf --one-file-system $@.new
+	mmdebstrap --variant=minbase --dpkgopt=force-unsafe-io --include=$(DEBIAN13_PACKAGES) trixie $@.new $(MIRROR)
+	mv $@.new $@
+
+.PHONY: debian13
+debian13: export CGO_ENABLED = 0
+debian13: override ALLOWED_SKIPS = /dev/null
+debian13: | $(DEBIAN13) ## follow the guides, and run pcs 0.12 and crmsh 5, on Debian 13; needs root and mmdebstrap, which puts that system in DEBIAN13 (from MIRROR)
+	@{ $(call gotest,-parallel 2 -run '$(DEBIAN13_TESTS)' -exec "$(CURDIR)/pkg/test/e2e/testdata/in-root.sh $(abspath $(DEBIAN13))" ./pkg/test/e2e) } | $(report)
 
 SEED_LIST ?= ../shared/reference/seed-checklist.md
 seed-checklist: ## run all tests and write the report pkg/test/seedrow/report.md

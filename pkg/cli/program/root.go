@@ -30,7 +30,7 @@ var (
 	heartbeatGroup = group{title: "Heartbeat's commands (also without \"quorate\"):", topic: "classic", linked: true}
 	balancing      = group{title: "Load balancing (also without \"quorate\"):", topic: "classic", linked: true}
 	standIns       = group{linked: true} // called by crmsh and pcs
-	forAgents      = group{}             // linked only in the agents' directory: pcs needs the package that owns the name
+	forAgents      = group{}             // named after Corosync's commands, so linked only where they shadow none
 	internal       = group{}             // called by the program itself
 )
 

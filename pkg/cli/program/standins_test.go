@@ -63,6 +63,6 @@ func TestCmapctl(t *testing.T) {
 	answers(t, 0, "nodelist.node.2.name (str) = n1\n", "corosync-cmapctl", "nodelist")
 
 	if slices.Contains(linkNames(), "corosync-cmapctl") {
-		t.Error("the packages would conflict with corosync, on which pcs depends")
+		t.Error("make install would shadow Corosync's command")
 	}
 }

@@ -13,9 +13,9 @@ exists() { [[ -e $1 || -L $1 ]]; }
 ours() {
 	[[ $1 == *quorate* ]] && return
 	if [[ -L $root/$1 ]]; then
-		[[ $(readlink "$root/$1") =~ (^|/)quorate(\.fish)?$ ]]
+		[[ $(readlink "$root/$1") =~ (^|/)quorate(\.fish|\.service)?$ ]]
 	else
-		grep -qsE '^\.TH .* "Quorate |Made by quorate from its tables' "$root/$1"
+		grep -qsE '^\.TH .* "Quorate |Made by quorate from its tables|^# Quorate.s haresources2cib' "$root/$1"
 	fi
 }
 
@@ -27,7 +27,7 @@ remove() {
 	while read -r f; do
 		if ours "$f"; then rm -f "$root/$f"; fi
 	done
-	for d in share/{doc/quorate/examples,doc/quorate,quorate} lib/ocf/resource.d/quorate {lib,share}/{heartbeat,pacemaker}; do
+	for d in share/{doc/quorate{/examples/ansible,/examples,},quorate,ansible/roles/quorate{/defaults,/tasks,}} lib/ocf/resource.d/quorate lib64/heartbeat {lib,share}/{heartbeat,pacemaker}; do
 		rmdir "$root/$d" 2>/dev/null || true
 	done
 }

@@ -32,7 +32,7 @@ export PACKAGE_VERSION=${PACKAGE_VERSION:-$version}
 stage() {
 	local core=$work/$1/quorate.root/usr compat=$work/$1/quorate-compat.root/usr c p doc
 	"$here/stage.sh" "$bin" /usr "$core" "$compat"
-	cp "$here"/{preinst,postinst,prerm,postrm} "$work/$1"
+	cp "$here"/{preinst,postinst,prerm,postrm,compat-post*} "$work/$1"
 	install -D -m 0644 "$here/sysusers.conf" "$core/lib/sysusers.d/quorate.conf"
 	sed -i 's,/usr/etc/,/etc/,; s,/usr/var/,/var/,' "$core/share/doc/quorate/examples/heartbeat.init"
 	chmod 0644 "$core/share/doc/quorate/examples/authkeys"
@@ -48,6 +48,7 @@ stage() {
 	done
 	gzip -9n "$core"/share/man/man8/* "$compat"/share/man/man8/*
 	if [[ $1 == rpm ]]; then
+		rm "$compat"/lib/systemd/system/{pacemaker,corosync}.service # compat-posttrans makes them
 		mkdir "$compat/libexec"
 		mv "$compat/lib/pacemaker" "$compat/libexec"
 		install -D -m 0644 LICENSE "$core/share/licenses/quorate/LICENSE"
@@ -94,5 +95,4 @@ for ARCH; do
 		pack quorate "$format"
 	done
 done
-cd "$dist"
-sha256sum quorate* >SHA256SUMS
+"$here/repository.sh" "$dist"

@@ -30,9 +30,7 @@ func debs(t *testing.T) (core, compat string) {
 // run runs a command outside the checkout.
 func run(t *testing.T, argv ...string) string {
 	t.Helper()
-	if _, err := exec.LookPath(argv[0]); err != nil {
-		t.Skipf("SKIPPED: %v", err)
-	}
+	needs(t, argv[0])
 	cmd := exec.CommandContext(t.Context(), argv[0], argv[1:]...)
 	cmd.Dir = t.TempDir()
 	out, err := cmd.CombinedOutput()
@@ -88,11 +86,7 @@ func onScratchSystem(t *testing.T, script string) string {
 // and leaves its clients working.
 func TestClients(t *testing.T) {
 	t.Parallel()
-	for _, client := range []string{"pcs", "crm"} {
-		if _, err := exec.LookPath(client); err != nil {
-			t.Skipf("SKIPPED: %v", err)
-		}
-	}
+	needs(t, "pcs", "crm")
 	out := onScratchSystem(t, `
 dpkg -i "$1"
 apt-get install -y -qq --no-install-recommends "$2"
@@ -102,7 +96,11 @@ QUORATE_TEST_RESET=/dev/null quorate run &
 timeout 60 sh -c 'until crm_mon -1 | grep -q Online; do sleep 0.2; done'
 crm_mon -1 | grep 'test hook QUORATE_TEST_RESET'
 pcs status
-crm status`)
+crm status
+pcs resource create d ocf:quorate:Dummy
+pcs constraint location d prefers n1
+dpkg -r --force-depends quorate-compat
+test ! -e /etc/corosync/corosync.conf`)
 	if strings.Count(out, "Online: [ n1 ]") != 2 {
 		t.Error(out)
 	}

@@ -15,13 +15,19 @@ description: |-
   crmsh and existing scripts work unchanged.
 contents:
   - {src: quorate-compat.root/usr, dst: /usr, type: tree}
+scripts:
+  postinstall: compat-postinst
+  postremove: compat-postrm
+rpm:
+  scripts: {posttrans: compat-posttrans}
+# pcs, crmsh and some agents depend on what is provided; pcs 0.12 on version 3.
+# Beside Corosync's idle unit, crmsh would report a running cluster as stopped.
 overrides:
   deb:
     depends: ["quorate (>= ${PACKAGE_VERSION}-1)"]
-    # crmsh and some agents depend on these.
-    provides: [pacemaker (= 2.1.5), pacemaker-cli-utils (= 2.1.5)]
-    conflicts: [pacemaker, pacemaker-cli-utils, pacemaker-common, pacemaker-remote, heartbeat, ipvsadm, ldirectord, mon]
+    provides: [pacemaker (= 3.0.2), pacemaker-cli-utils (= 3.0.2), corosync (= 3.1.9)]
+    conflicts: [pacemaker, pacemaker-cli-utils, pacemaker-common, pacemaker-remote, corosync, heartbeat, ipvsadm, ldirectord, mon]
   rpm:
     depends: ["quorate >= ${PACKAGE_VERSION}-1"]
-    provides: [pacemaker = 2.1.5, pacemaker-cli = 2.1.5, pcmk-cluster-manager = 2.1.5]
-    conflicts: [pacemaker, pacemaker-cli, pacemaker-schemas, pacemaker-remote, heartbeat, ipvsadm, ldirectord, mon]
+    provides: [pacemaker = 3.0.2, pacemaker-cli = 3.0.2, pcmk-cluster-manager = 3.0.2, corosync = 3.1.9]
+    conflicts: [pacemaker, pacemaker-cli, pacemaker-schemas, pacemaker-remote, corosync, heartbeat, ipvsadm, ldirectord, mon]

@@ -26,10 +26,17 @@ for f in docs/examples/*; do
 	[ "$(head -c 2 "$f")" != '#!' ] || chmod 0755 "$to"
 done
 chmod 0600 "$doc/examples/authkeys"
+install -D -m 0644 -t "$doc/examples/ansible" docs/examples/ansible/*.y*ml
+(cd docs/examples && find ansible/roles -type f) | while read -r f; do install -D -m 0644 "docs/examples/$f" "$core/share/$f"; done
 cp "$doc"/examples/quorate*.service "$core/lib/systemd/system"
 
 "$bin" cib schemas "$compat/share/pacemaker"
-ln -s ../../bin/quorate "$compat/lib/heartbeat/haresources2cib.py"
+for d in lib lib64; do install -D -m 0755 pkg/sys/packaging/haresources2cib.py "$compat/$d/heartbeat/haresources2cib.py"; done
+# pcs and crmsh find, start and stop the cluster by these names. Under another prefix they would shadow the real ones.
+if [ "$prefix" = /usr ]; then
+	mkdir -p "$compat/lib/systemd/system"
+	for u in pacemaker corosync; do ln -s quorate.service "$compat/lib/systemd/system/$u.service"; done
+fi
 # Only a package can exclude Heartbeat's, whose removal stops the unit of this name.
 if [ "$core" != "$compat" ]; then
 	mkdir -p "$compat/lib/systemd/system"

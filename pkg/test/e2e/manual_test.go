@@ -68,7 +68,7 @@ func TestManualAdministration(t *testing.T) {
 // TestManualPostgreSQL follows the guide. A client outside writes a row after each step, and finds all of them at the read address.
 func TestManualPostgreSQL(t *testing.T) {
 	const guide = "docs/postgresql.md"
-	needs(t, "/usr/lib/postgresql/15/bin/initdb", "/usr/bin/openssl", "/usr/bin/pgbackrest")
+	needs(t, "/usr/bin/pg_createcluster", "/usr/bin/openssl", "/usr/bin/pgbackrest")
 	m := newManualLab(t, "n1", "n2", "n3")
 	if r := m.sh("n1", "runuser -u postgres true"); r.code != 0 {
 		t.Skipf("SKIPPED: only root can become postgres: %s", r.err)

@@ -33,7 +33,8 @@ func TestInstallSparesForeignFiles(t *testing.T) {
 		}
 		return string(out)
 	}
-	foreign := []string{"bin/cl_status", "lib/heartbeat/heartbeat", "sbin/crm_mon", "share/man/man8/mon.8", "share/pacemaker/pacemaker-3.9.rng"}
+	foreign := []string{"bin/cl_status", "lib/heartbeat/heartbeat", "lib/systemd/system/corosync.service", "lib/systemd/system/pacemaker.service", "sbin/corosync-quorumtool",
+		"sbin/crm_mon", "share/man/man8/mon.8", "share/pacemaker/pacemaker-3.9.rng"}
 	for _, name := range foreign {
 		put(name)
 	}

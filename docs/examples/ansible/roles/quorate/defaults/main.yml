@@ -4,7 +4,8 @@ quorate_file: cluster.yaml
 # The cluster's key, which you must set. Make one with: head -c 32 /dev/urandom | base64
 quorate_key: ""
 
-# The name of the package in the nodes' repositories. Empty: Quorate is installed already.
+# The name of the package in the nodes' repositories, or a .deb or .rpm file on the control machine.
+# Empty: Quorate is installed already.
 quorate_package: ""
 quorate_program: quorate
 

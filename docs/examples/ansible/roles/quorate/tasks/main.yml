@@ -5,10 +5,11 @@
     quiet: true
 
 - name: Install Quorate
-  ansible.builtin.package:
-    name: "{{ quorate_package }}"
-  register: quorate_installed
-  when: quorate_package | length > 0
+  ansible.builtin.import_tasks: install.yml
+  tags: quorate_install
+  vars:
+    quorate_format: "{{ quorate_package | splitext | last }}"
+    quorate_package_copy: /var/cache/quorate{{ quorate_format }}
 
 - name: Copy the key
   ansible.builtin.copy:
@@ -33,4 +34,4 @@
     quorate_source: "{{ '-' if ansible_check_mode else 'cluster.yaml' }}"
     quorate_input: "{{ lookup('ansible.builtin.file', quorate_file, rstrip=false) if ansible_check_mode else '' }}"
     quorate_flags: "{{ ['--json'] + (['--dry-run'] if ansible_check_mode else []) }}"
-  when: not (ansible_check_mode and (quorate_installed is changed or quorate_key_copy is changed))
+  when: not (ansible_check_mode and [quorate_installed, quorate_copied, quorate_deb, quorate_rpm, quorate_key_copy] | select('changed') | list | length > 0)
