@@ -133,6 +133,7 @@ func commands() []entry {
 		{name: "pacemaker-schedulerd", group: standIns, new: standin.New("schedulerd")},
 
 		{name: "corosync-cmapctl", group: forAgents, new: crm.NewCmapctl},
+		{name: "corosync-quorumtool", group: forAgents, new: crm.NewQuorumtool},
 
 		{name: guard.Command, group: internal, run: runGuard},
 		{name: control.Command, group: internal, run: runSupervisor},

@@ -36,6 +36,7 @@ for d in lib lib64; do install -D -m 0755 pkg/sys/packaging/haresources2cib.py "
 if [ "$prefix" = /usr ]; then
 	mkdir -p "$compat/lib/systemd/system"
 	for u in pacemaker corosync; do ln -s quorate.service "$compat/lib/systemd/system/$u.service"; done
+	ln -s ../bin/quorate "$compat/sbin/corosync-quorumtool"
 fi
 # Only a package can exclude Heartbeat's, whose removal stops the unit of this name.
 if [ "$core" != "$compat" ]; then
