@@ -1,6 +1,7 @@
 package agents
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -21,9 +22,6 @@ type Device struct{ path string }
 // Path is the name of the device without symbolic links.
 func (d Device) Path() string { return d.path }
 
-// deviceDirs are where udev links the devices that mount(8) finds by a tag.
-var deviceDirs = [][2]string{{"LABEL=", "by-label"}, {"-L", "by-label"}, {"UUID=", "by-uuid"}, {"-U", "by-uuid"}, {"PARTUUID=", "by-partuuid"}, {"PARTLABEL=", "by-partlabel"}}
-
 // DeviceOf returns the device of a Filesystem resource with these parameters. There is none for a
 // bind mount, a network file system, a clone, or a device that also holds the system.
 func DeviceOf(params map[string]string) (Device, bool) {
@@ -31,14 +29,9 @@ func DeviceOf(params map[string]string) (Device, bool) {
 	if name == "" { // of class heartbeat
 		name, dir, options = params["1"], params["2"], strings.Split(params["4"], ",")
 	}
-	for _, d := range deviceDirs {
-		if tag, ok := strings.CutPrefix(name, d[0]); ok {
-			name = filepath.Join("/dev/disk", d[1], strings.Trim(tag, ` "`))
-			// The link is missing without udev, and may lead to another path to the same disk.
-			if source := sourceOf(dir); source != "" {
-				name = source
-			}
-		}
+	if t, ok := parseTag(name); ok {
+		// The link is missing without udev, and may lead to another path to the same disk.
+		name = cmp.Or(sourceOf(dir), t.link())
 	}
 	if !filepath.IsAbs(name) || params["CRM_meta_clone"] != "" || slices.Contains(options, "bind") || slices.Contains(options, "rbind") {
 		return Device{}, false

@@ -15,9 +15,9 @@ import (
 	"github.com/quorate/quorate/pkg/sys/realtime"
 )
 
-// ipaddr manages a floating address through netlink. As IPaddr it is IPv4 and
-// its addresses carry the label nic:N, by which ifconfig shows them; as IPaddr2
-// it is either family and labels only where iflabel says so.
+// ipaddr manages a floating address through netlink. As IPaddr its IPv4
+// addresses carry the label nic:N, by which ifconfig shows them; as IPaddr2
+// it labels only where iflabel says so.
 type ipaddr struct {
 	name string
 	meta metaData
@@ -25,13 +25,9 @@ type ipaddr struct {
 
 func newIPaddr(name string) *ipaddr {
 	a := &ipaddr{name: name}
-	family := "IPv4"
-	if name == "IPaddr2" {
-		family = "IPv4 or IPv6"
-	}
 	a.meta = metaData{
-		name: name, shortdesc: "Manages a floating " + family + " address",
-		longdesc: "Adds an " + family + " address to a network interface, tells the neighbours, and removes exactly this address again.",
+		name: name, shortdesc: "Manages a floating IPv4 or IPv6 address",
+		longdesc: "Adds an IPv4 or IPv6 address to a network interface, tells the neighbours, and removes exactly this address again.",
 		params: []metaParam{
 			{name: "ip", typ: "string", required: true, unique: true, shortdesc: "The address"},
 			{name: "nic", typ: "string", shortdesc: "Network interface", longdesc: "The base interface. If left empty, that of the most specific route to the address."},
@@ -108,9 +104,6 @@ func (a *ipaddr) Run(ctx context.Context, action string, env Env) int {
 	s, err := parseIPSpec(env.Params)
 	if err == nil && action != "stop" {
 		err = refuse(env.Params)
-	}
-	if err == nil && a.name == "IPaddr" && !s.ip.Is4() {
-		err = badSpec("%s is no IPv4 address: use IPaddr2", s.ip)
 	}
 	if err != nil {
 		rc := ocfErrConfigured

@@ -82,7 +82,8 @@ func parseIPSpec(params map[string]string) (ipSpec, error) {
 	if text == "" {
 		return s, badSpec("parameter ip is missing: give the address to manage")
 	}
-	ip, err := netip.ParseAddr(text)
+	host, bits, hasBits := strings.Cut(text, "/")
+	ip, err := netip.ParseAddr(host)
 	if err != nil || ip.Zone() != "" {
 		return s, badSpec("ip=%q is not an address", text)
 	}
@@ -95,6 +96,16 @@ func parseIPSpec(params map[string]string) (ipSpec, error) {
 		if s.bits, err = parseMask(mask, s.ip); err != nil {
 			return s, err
 		}
+	}
+	if hasBits {
+		n, err := parseMask(bits, s.ip)
+		if err != nil {
+			return s, err
+		}
+		if mask != "" && n != s.bits {
+			return s, badSpec("ip=%q and the netmask %q disagree: give the prefix length once", text, mask)
+		}
+		s.bits = n
 	}
 	s.nic = p["nic"]
 	if base, label, ok := strings.Cut(s.nic, ":"); ok {

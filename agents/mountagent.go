@@ -105,7 +105,7 @@ func bindOf(c *request) bool {
 // deviceless tells whether the device is a word only.
 func deviceless(c *request) bool {
 	dev := c.str("device")
-	return bindOf(c) || !strings.HasPrefix(dev, "/")
+	return bindOf(c) || !strings.HasPrefix(DevicePath(dev), "/")
 }
 
 func mountStart(ctx context.Context, c *request) error {
@@ -121,7 +121,13 @@ func mountStart(ctx context.Context, c *request) error {
 		c.info("Filesystem %s is already mounted.", dir)
 		return nil
 	}
-	if !deviceless(c) {
+	node := dev
+	if t, ok := parseTag(dev); ok {
+		if node, err = t.only(ctx); err != nil {
+			return err
+		}
+		dev = t.String() // mount and fsck know which of several paths to take
+	} else if !deviceless(c) {
 		st, err := os.Stat(dev)
 		if err != nil {
 			return notInstalled("there is no device %s on this node: %v", dev, err)
@@ -134,7 +140,7 @@ func mountStart(ctx context.Context, c *request) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return fmt.Errorf("mount point: %w", err)
 	}
-	if err := fsck(ctx, c); err != nil {
+	if err := fsck(ctx, c, dev, node); err != nil {
 		return err
 	}
 	// mount(8) rather than mount(2), as it finds labels, loop devices and the
@@ -152,11 +158,11 @@ func mountStart(ctx context.Context, c *request) error {
 	return nil
 }
 
-// fsck checks a filesystem before it is mounted.
-func fsck(ctx context.Context, c *request) error {
+// fsck checks a filesystem before it is mounted. node is a path of dev, which may be a tag.
+func fsck(ctx context.Context, c *request, dev, node string) error {
 	t := c.str("fstype")
 	if t == "auto" && !deviceless(c) {
-		out, _ := c.command(ctx, "blkid", "-p", "-s", "TYPE", "-o", "value", c.str("device"))
+		out, _ := c.command(ctx, "blkid", "-p", "-s", "TYPE", "-o", "value", node)
 		if t = strings.TrimSpace(out); t == "" {
 			return nil // mount says what is wrong with the device
 		}
@@ -165,9 +171,9 @@ func fsck(ctx context.Context, c *request) error {
 		return nil
 	}
 	c.info("Starting filesystem check on %s", c.str("device"))
-	args := []string{"fsck", "-t", t, "-a", c.str("device")}
+	args := []string{"fsck", "-t", t, "-a", dev}
 	if c.str("run_fsck") == "force" {
-		args = []string{"fsck", "-t", t, "-f", "-y", c.str("device")}
+		args = []string{"fsck", "-t", t, "-f", "-y", dev}
 	}
 	_, err := c.command(ctx, args...)
 	// fsck(8): bits 1 and 2 are errors that are corrected.
@@ -182,7 +188,7 @@ const manyMounts = 20
 
 func mountStop(ctx context.Context, c *request) error {
 	dir := mountPoint(c)
-	if wasRefused(c, dir) {
+	if wasRefused(ctx, c, dir) {
 		return nil
 	}
 	// What is mounted below goes first.
@@ -315,7 +321,7 @@ func mountMonitor(ctx context.Context, c *request) error {
 	if !ok || c.isProbe() && isForeign(ctx, c, m) {
 		return errNotRunning
 	}
-	if err := wrongDevice(c, m); err != nil {
+	if err := wrongDevice(ctx, c, m); err != nil {
 		return err
 	}
 	if under, ok := coveredBy(m); ok && !sameDevice(c.str("device"), m.source) {

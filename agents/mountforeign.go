@@ -11,8 +11,10 @@ import (
 // The resource does not run there, and must neither use that disk nor unmount it.
 
 // wrongDevice fails if a mount is of another block device than the resource's.
-func wrongDevice(c *request, m mount) error {
-	if dev := c.str("device"); strings.HasPrefix(dev, "/dev/") && strings.HasPrefix(m.source, "/dev/") && !sameDevice(dev, m.source) {
+func wrongDevice(ctx context.Context, c *request, m mount) error {
+	dev := c.str("device")
+	t, tagged := parseTag(dev)
+	if strings.HasPrefix(m.source, "/dev/") && (tagged && t.excludes(ctx, m.source) || strings.HasPrefix(dev, "/dev/") && !sameDevice(dev, m.source)) {
 		return fmt.Errorf("%s is mounted on %s, not %s", m.source, m.dir, dev)
 	}
 	return nil
@@ -21,13 +23,14 @@ func wrongDevice(c *request, m mount) error {
 // isForeign reports whether a mount is proved to be another file system, which hides no disk. Another
 // device is no proof, because several can lead to one disk, as under multipath or DRBD.
 func isForeign(ctx context.Context, c *request, m mount) bool {
-	if wrongDevice(c, m) == nil {
+	if wrongDevice(ctx, c, m) == nil {
 		return false
 	}
-	if _, covers := coveredBy(m); covers || len(mountsOf([]string{c.str("device")})) > 0 {
+	dev := FindDevice(ctx, c.str("device"))
+	if _, covers := coveredBy(m); covers || len(mountsOf([]string{dev})) > 0 {
 		return false
 	}
-	own, mounted := uuidOf(ctx, c.str("device")), uuidOf(ctx, m.source)
+	own, mounted := uuidOf(ctx, dev), uuidOf(ctx, m.source)
 	return own != "" && mounted != "" && own != mounted
 }
 
@@ -47,17 +50,17 @@ func refuseForeign(ctx context.Context, c *request, m mount) error {
 		_ = dropState(foreignNote(c)) // one that stays names another mount
 		return nil
 	}
-	return errors.Join(fmt.Errorf("%w: unmount it, or choose another directory", wrongDevice(c, m)), writeState(foreignNote(c), string(m.identity())))
+	return errors.Join(fmt.Errorf("%w: unmount it, or choose another directory", wrongDevice(ctx, c, m)), writeState(foreignNote(c), string(m.identity())))
 }
 
 // wasRefused reports whether the last start has refused the present mount of a directory.
-func wasRefused(c *request, dir string) bool {
+func wasRefused(ctx context.Context, c *request, dir string) bool {
 	noted, ok, _ := readState(foreignNote(c)) // without it the stop unmounts
 	if !ok {
 		return false
 	}
 	m := mountAt(dir)
-	return noted == string(m.identity()) && wrongDevice(c, m) != nil
+	return noted == string(m.identity()) && wrongDevice(ctx, c, m) != nil
 }
 
 func foreignNote(c *request) string {

@@ -18,12 +18,8 @@ func (s *standard) vet(params map[string]string) error {
 }
 
 func (a *ipaddr) vet(params map[string]string) error {
-	s, err := parseIPSpec(params)
-	switch {
-	case err != nil:
+	if _, err := parseIPSpec(params); err != nil {
 		return err
-	case a.name == "IPaddr" && !s.ip.Is4():
-		return badSpec("%s is not an IPv4 address: use IPaddr2", s.ip)
 	}
 	return refuse(params)
 }

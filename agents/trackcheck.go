@@ -18,8 +18,8 @@ import (
 const steadyCheck = "steady"
 
 var trackCheckParams = []metaParam{
-	{name: "check", typ: "string", shortdesc: "Check to make in place of the script: process, steady, shell, or a kind of quorate lvs add"},
-	{name: "request", typ: "string", shortdesc: "What the check asks for: a path, a query, a command or the name of a process"},
+	{name: "check", typ: "string", shortdesc: "Check to make in place of the script: process, systemd, steady, shell, or a kind of quorate lvs add"},
+	{name: "request", typ: "string", shortdesc: "What the check asks for: a path, a query, a command, or the name of a process or unit"},
 	{name: "expect", typ: "string", shortdesc: "Regular expression that the answer has to match"},
 	{name: "address", typ: "string", def: "127.0.0.1", shortdesc: "Address to check"},
 	{name: "port", typ: "integer", shortdesc: "Port to check"},
@@ -51,12 +51,15 @@ func trackedCheck(c *request) (func(context.Context) error, error) {
 		return func(context.Context) error { return steady(c) }, nil
 	case "tcp":
 		spec.Kind = probe.Connect
-	case "process", "shell", probe.External:
+	case "process", "systemd", "shell", probe.External:
 		if spec.Request == "" {
 			return nil, badSpec("check=%s needs the parameter request", kind)
 		}
 		if kind == "process" {
 			return func(context.Context) error { return probe.Process(spec.Request) }, nil
+		}
+		if kind == "systemd" {
+			return func(ctx context.Context) error { return unitActive(ctx, c, spec.Request, spec.Timeout) }, nil
 		}
 		port := cmp.Or(c.str("port"), "0")
 		spec.Kind, spec.Shell, spec.Command, spec.Request = probe.External, kind == "shell", spec.Request, ""
@@ -67,6 +70,17 @@ func trackedCheck(c *request) (func(context.Context) error, error) {
 		return nil, badSpec("%v", err)
 	}
 	return func(ctx context.Context) error { return run(ctx).Err }, nil
+}
+
+// unitActive returns nil if a unit of systemd is active or reloading.
+func unitActive(ctx context.Context, c *request, unit string, timeout time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	state, err := c.command(ctx, "systemctl", "is-active", "--", unit)
+	if state = strings.TrimSpace(state); err != nil && state != "" {
+		return fmt.Errorf("the unit %s is %s", unit, state)
+	}
+	return err
 }
 
 // sinceFile tells since when an attribute has been ok without a break. For the check steady,

@@ -33,6 +33,7 @@ func TestTrackChecks(t *testing.T) {
 		{map[string]string{"check": "shell", "request": `test "$3" = 127.0.0.1`}, "ok"},
 		{map[string]string{"check": "external", "request": "/bin/false"}, "failed"},
 		{map[string]string{"check": "process", "request": "no-such-process"}, "failed"},
+		{map[string]string{"check": "systemd", "request": "no-such-unit"}, "failed"},
 		{map[string]string{"check": "external"}, ""},
 		{map[string]string{"check": "telepathy"}, ""},
 	} {

@@ -198,7 +198,7 @@ func TestMetaData(t *testing.T) {
 	r.write(filepath.Join(r.root, "init.d/web"), "exit 0")
 	for _, c := range []struct{ class, provider, typ, want string }{
 		{"ocf", "heartbeat", "IPaddr2", `<parameter name="clusterip_hash"`}, // Debian's, longer than what is kept of other output
-		{"ocf", "heartbeat", "IPaddr", "floating IPv4 address"},             // the built-in
+		{"ocf", "heartbeat", "IPaddr", "floating IPv4 or IPv6 address"},     // the built-in
 		{"ocf", "quorate", "IPaddr2", "floating IPv4 or IPv6 address"},
 		{"lsb", "", "web", `<resource-agent name="web"`},
 	} {

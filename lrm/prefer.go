@@ -1,6 +1,7 @@
 package lrm
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -13,9 +14,13 @@ import (
 var commonParams = strings.Fields(`ip nic cidr_netmask broadcast iflabel arp_interval arp_count arp_bg
 	arp_count_refresh arp_repeat_delay arp_refresh_interval noprefixroute preferred_lft crm_feature_set`)
 
-// preferred reports whether a built-in agent is asked for and can replace the script.
-// Other agents keep state files of their own, and could not take a running resource over.
+// preferred reports whether a built-in agent is asked for and can replace the script, or is needed:
+// the script Filesystem of Debian 12 finds no device by LABEL= or UUID=. Other agents keep state files of their
+// own, and could not take a running resource over.
 func preferred(a agents.Agent, op *lrmcore.Op) bool {
+	if device := cmp.Or(op.Params["device"], op.Params["1"]); op.Type == "Filesystem" && strings.Contains(device, "=") && agents.DevicePath(device) != device {
+		return agents.CheckParams(a, op.Params) == nil
+	}
 	if op.Params[lrmcore.PreferBuiltin] != "true" || op.Type != "IPaddr2" || op.Params["CRM_meta_clone"] != "" {
 		return false
 	}

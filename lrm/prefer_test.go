@@ -27,6 +27,15 @@ func TestPreferred(t *testing.T) {
 	}
 }
 
+func TestTagsGoToTheBuiltInFilesystem(t *testing.T) {
+	agent, _ := agents.Lookup("ocf", "heartbeat", "Filesystem")
+	for device, want := range map[string]bool{"LABEL=data": true, "UUID=1234-ABCD": true, "-L data": false, "/dev/sdb1": false, "server:/a=b": false} {
+		if op := (lrmcore.Op{Type: "Filesystem", Params: map[string]string{"device": device, "directory": "/srv/data"}}); preferred(agent, &op) != want {
+			t.Errorf("%s: want %t", device, want)
+		}
+	}
+}
+
 func TestScriptsThatHaresourcesPassesOver(t *testing.T) {
 	r := newRig(t, nil)
 	for name, want := range map[string]bool{"IPaddr": true, "IPsrcaddr": true, "Filesystem": false} {

@@ -137,7 +137,7 @@ func checkParameters(c lvs.LocalCheck) (params []Pair, name string) {
 		kind = "shell"
 	case kind == "connect":
 		kind = "tcp"
-	case c.Kind == lvs.ProcessCheck:
+	case c.Kind == lvs.ProcessCheck, c.Kind == lvs.UnitCheck:
 		detail = c.Request
 	}
 	if c.Addr.IsValid() {

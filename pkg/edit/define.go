@@ -223,7 +223,11 @@ func (c *Change) set(old *cib.Element, d Definition) (err error) {
 	if err != nil {
 		return err
 	}
-	e := c.withPairs(old, "instance_attributes", slices.Concat(d.Params, targets)...)
+	params, err := withoutPrefix(old, d.Params)
+	if err != nil {
+		return err
+	}
+	e := c.withPairs(old, "instance_attributes", slices.Concat(params, targets)...)
 	for _, p := range d.Ops {
 		if e, err = c.withOperation(e, p); err != nil {
 			return err
@@ -250,6 +254,25 @@ func (c *Change) set(old *cib.Element, d Definition) (err error) {
 		return err
 	}
 	return c.constrain(e.ID(), d)
+}
+
+// withoutPrefix turns ip=ADDRESS/BITS into the two parameters that every implementation of the address agents knows.
+func withoutPrefix(e *cib.Element, params []Pair) ([]Pair, error) {
+	i := slices.IndexFunc(params, func(p Pair) bool { return p.Name == "ip" && strings.Contains(p.Value, "/") })
+	if i < 0 || !agents.IsAddress(e.Get("class"), e.Get("provider"), e.Get("type")) {
+		return params, nil
+	}
+	given := map[string]string{}
+	for _, p := range params {
+		given[p.Name] = p.Value
+	}
+	agent, _ := agents.Lookup("ocf", "quorate", "IPaddr2")
+	if err := agents.CheckParams(agent, map[string]string{"ip": given["ip"], "cidr_netmask": cmp.Or(given["cidr_netmask"], given["netmask"])}); err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrInvalid, err)
+	}
+	ip, bits, _ := strings.Cut(given["ip"], "/")
+	params = slices.DeleteFunc(slices.Clone(params), func(p Pair) bool { return p.Name == "ip" || p.Name == "cidr_netmask" })
+	return append([]Pair{{"ip", ip}, {"cidr_netmask", bits}}, params...), nil
 }
 
 // address returns the floating address of a primitive, or "".

@@ -4,15 +4,22 @@ import (
 	"cmp"
 	"errors"
 	"net/netip"
+	"regexp"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/quorate/quorate/pkg/lvs/ipvs"
 	"github.com/quorate/quorate/pkg/probe"
 )
 
-// ProcessCheck is the kind of a [LocalCheck] that looks for the process named in Request.
-const ProcessCheck probe.Kind = "process"
+// These kinds of a [LocalCheck] look for the process, or the active unit, that Request names.
+const (
+	ProcessCheck probe.Kind = "process"
+	UnitCheck    probe.Kind = "systemd"
+)
+
+var validUnit = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\w[\w:.@\\-]*$`) })
 
 // LocalCheck is a check that a node makes of itself, for "quorate resource add --check".
 type LocalCheck struct {
@@ -33,7 +40,7 @@ var usualPorts = map[string]uint16{
 func Words(text string) ([]string, error) { return splitWords(text) }
 
 // ParseLocalCheck reads a check as for a real server, which is 127.0.0.1 at the usual port
-// of the protocol, or "process:NAME". It has the further options interval and failures.
+// of the protocol, "process:NAME" or "systemd:UNIT". It has the further options interval and failures.
 func ParseLocalCheck(text string) (LocalCheck, error) { return parseLocalCheck(text, 2*time.Second) }
 
 // ParseFollowCheck reads a check for --follow. Its default interval is shorter, because clients wait for each new result.
@@ -66,8 +73,10 @@ func parseLocalCheck(text string, interval time.Duration) (c LocalCheck, err err
 		return c, errors.New("to remove it, give the option an empty value, as in --check ''")
 	case kind == string(ProcessCheck) && (strings.TrimSpace(request) == "" || strings.Contains(request, "/") || rest != ""):
 		return c, errors.New("write process:NAME, with the name that ps -e shows, and no options but interval, timeout and failures")
-	case kind == string(ProcessCheck):
-		c.Spec = probe.Spec{Kind: ProcessCheck, Request: request, Timeout: timeout}
+	case kind == string(UnitCheck) && (!validUnit().MatchString(request) || rest != ""):
+		return c, errors.New("write systemd:UNIT, with the name of one unit, and no options but interval, timeout and failures")
+	case kind == string(ProcessCheck), kind == string(UnitCheck):
+		c.Spec = probe.Spec{Kind: probe.Kind(kind), Request: request, Timeout: timeout}
 		return c, nil
 	case usualPorts[kind] == 0 && o.last("port") == "" && (kind == "tcp" || kind == "connect" || kind == "udp" || kind == "simpletcp"):
 		return c, errors.New("the port is missing; add port=NUMBER")

@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/pkg/config/diag"
 )
 
-// circularChecks finds a resource that needs a process which the cluster only starts together with it.
+// circularChecks finds a resource that needs a process or unit which the cluster only starts together with it.
 // No other node would ever pass that check.
 func (c *checker) circularChecks() {
 	processes := map[string]string{}  // by the attribute that their check sets
@@ -26,8 +26,8 @@ func (c *checker) circularChecks() {
 				for _, p := range c.pairs(e.All("instance_attributes")...) {
 					params[p.name] = p.value
 				}
-				if params["check"] == "process" {
-					processes[params["name"]] = params["request"]
+				if params["check"] == "process" || params["check"] == "systemd" {
+					processes[params["name"]] = strings.TrimSuffix(params["request"], ".service")
 				}
 			}
 			return true

@@ -34,15 +34,15 @@ type Resource struct {
 // action: Filesystem /dev/drbd1 /data ext4.
 func (r Resource) Command() []string { return append([]string{r.Script}, r.Args...) }
 
-// newResource splits a word. A word that starts with four numbers and dots is
-// an address.
+// newResource splits a word. A word that starts with four numbers and dots, or
+// with an IPv6 address, is an address.
 func newResource(word string) Resource {
 	parts := strings.Split(word, "::")
-	if len(parts) == 1 && looksLikeIP(word) {
+	if len(parts) == 1 && looksLikeIP(word) || isIPv6(word) {
 		return Resource{Text: word, Script: "IPaddr", Args: []string{word}}
 	}
 	// An IPv6 address may hold the separator itself.
-	if arg := strings.Join(parts[1:], "::"); (parts[0] == "IPv6addr" || parts[0] == "IPaddr2") && isIPv6(arg) {
+	if arg := strings.Join(parts[1:], "::"); (Resource{Script: parts[0]}).isAddress() && isIPv6(arg) {
 		return Resource{Text: word, Script: parts[0], Args: []string{arg}}
 	}
 	return Resource{Text: word, Script: parts[0], Args: parts[1:]}

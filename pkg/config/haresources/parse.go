@@ -168,7 +168,7 @@ func (r Resource) check() error {
 		return fmt.Errorf("it has no address")
 	}
 	parts := strings.Split(r.Args[0], "/")
-	if r.Script == "IPv6addr" || r.Script == "IPaddr2" && isIPv6(parts[0]) {
+	if r.Script == "IPv6addr" || isIPv6(parts[0]) {
 		return checkIPv6(parts)
 	}
 	spec, err := ParseIPSpec(r.Args[0])

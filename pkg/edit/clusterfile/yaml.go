@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"unicode"
 
 	"go.yaml.in/yaml/v4"
@@ -25,6 +27,12 @@ const (
 	maxReread = 4 << 20
 )
 
+// versionDirective matches up to "%YAML 1.2", which the library refuses. The versions differ in how
+// they convert values, and here every value is text.
+var versionDirective = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`\A(\x{feff}?(?:\s|(?:#|%TAG)[^\r\n]*[\r\n])*%YAML[ \t]+)1\.2\b`)
+})
+
 // readYAML returns nil if the text is not one YAML document.
 func readYAML(source []byte, p *problems) *value {
 	// YAML allows no other encoding in comments either.
@@ -32,6 +40,7 @@ func readYAML(source []byte, p *problems) *value {
 		p.add(refusal[0].Line, refusal[0].Remedy, "%s", refusal[0].Text)
 		return nil
 	}
+	source = versionDirective().ReplaceAll(source, []byte("${1}1.1"))
 	var doc, second yaml.Node
 	dec := yaml.NewDecoder(bytes.NewReader(source))
 	err := dec.Decode(&doc)

@@ -4,6 +4,7 @@
 package hazard
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"net/netip"
@@ -53,7 +54,7 @@ func Read(root *cib.Element, pair bool) (Setup, error) {
 	}
 	fence := devices.Read(root, res)
 	s := Setup{Pair: pair, fencing: fence.Enabled, device: slices.ContainsFunc(fence.Devices, func(d *devices.Device) bool { return !d.Disabled }),
-		writers: exclusion.SingleWriters(res), twins: exclusion.Twins(res), addresses: map[netip.Addr]floating{}}
+		writers: exclusion.SingleWriters(res), twins: twins(res), addresses: map[netip.Addr]floating{}}
 	for _, instances := range health.Primitives(res) {
 		r := instances[0]
 		params := r.Params(pengine.Node{})
@@ -63,6 +64,33 @@ func Read(root *cib.Element, pair bool) (Setup, error) {
 	}
 	return s, nil
 }
+
+// twins asks this machine where the names of disks lead, as LABEL=data and /dev/sdb1 may be one.
+func twins(res *pengine.Result) []exclusion.Twin {
+	disks := map[string]bool{}
+	byName := exclusion.Twins(res, func(device string) string {
+		disks[agents.DevicePath(device)] = true
+		return agents.DevicePath(device)
+	})
+	if len(disks) < 2 {
+		return byName
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), diskSearch)
+	defer cancel()
+	found := make(chan []exclusion.Twin, 1)
+	go func() {
+		found <- exclusion.Twins(res, func(device string) string { return agents.FindDevice(ctx, device) })
+	}()
+	select {
+	case list := <-found:
+		return list
+	case <-ctx.Done(): // a reader of stalled storage cannot be killed
+		return byName
+	}
+}
+
+// diskSearch bounds the search for disks by their tags.
+const diskSearch = 2 * time.Second
 
 // Voters returns those of an electorate that have a vote.
 func Voters(electorate []agree.Elector) agree.Voters {
@@ -115,7 +143,7 @@ func pairHazards(before, after Setup) []string {
 
 func twinHazards(before, after Setup) (out []string) {
 	for _, t := range after.twins {
-		if !slices.Contains(before.twins, t) && !slices.Contains(before.twins, exclusion.Twin{ID: t.Other, Other: t.ID, Thing: t.Thing}) {
+		if !slices.ContainsFunc(before.twins, func(o exclusion.Twin) bool { return o == t || o.ID == t.Other && o.Other == t.ID }) {
 			out = append(out, fmt.Sprintf("%s and %s both manage %s: it can end up on two nodes, and the stop of one ends the other; keep one of them", t.Other, t.ID, t.Thing))
 		}
 	}

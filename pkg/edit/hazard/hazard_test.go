@@ -32,6 +32,10 @@ func disk(id, directory string) string {
 	return primitive(id, "ocf:heartbeat:Filesystem", "device=/dev/sdb1", "directory="+directory, "fstype=btrfs")
 }
 
+func labelled(id, device string) string {
+	return primitive(id, "ocf:heartbeat:Filesystem", "device="+device, "directory=/"+id)
+}
+
 func within(tag, content, meta string) string {
 	if name, value, ok := strings.Cut(meta, "="); ok {
 		content += fmt.Sprintf(`<meta_attributes id="m"><nvpair id="m1" name=%q value=%q/></meta_attributes>`, name, value)
@@ -102,6 +106,9 @@ func TestAdded(t *testing.T) {
 
 		"one unit twice":         {three(web), three(web + primitive("again", "lsb:nginx")), "web and again both manage the service nginx"},
 		"one disk twice":         {three(disk("a", "/a")), three(disk("a", "/a") + disk("b", "/b")), "the disk /dev/sdb1"},
+		"one label twice":        {three(""), three(labelled("a", "LABEL=data") + labelled("b", "-L data")), "the disk -L data"},
+		"a label and its link":   {three(""), three(labelled("a", "/dev/disk/by-label/data") + labelled("b", "LABEL=data")), "the disk LABEL=data"},
+		"two labels":             {three(""), three(labelled("a", "LABEL=data") + labelled("b", "LABEL=logs")), ""},
 		"subvolumes in a group":  {three(""), three(within("group", disk("a", "/a")+disk("b", "/b"), "")), ""},
 		"twins in another order": {three(disk("a", "/a") + disk("b", "/b")), three(disk("b", "/b") + disk("a", "/a")), ""},
 	} {

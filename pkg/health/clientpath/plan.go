@@ -33,7 +33,7 @@ type Servers struct {
 	// Processes and Checked are the names and local ports that its checks ask for.
 	Processes []string
 	Checked   []uint16
-	// Cgroups are the names of the control groups of the resources that are tied to it and run here.
+	// Cgroups are the names of the control groups of the resources that are tied to it and run here, and of the units that it checks.
 	Cgroups []string
 	// Database is the port of the PostgreSQL that it was made for, or 0.
 	Database uint16
@@ -185,9 +185,11 @@ func checked(attributes []string, trackers map[string]map[string]string) (s Serv
 			s.Checked = append(s.Checked, uint16(port))
 		} else if params["check"] == "process" {
 			s.Processes = append(s.Processes, params["request"])
+		} else if params["check"] == "systemd" {
+			s.Cgroups = append(s.Cgroups, strings.TrimSuffix(params["request"], ".service")+".service")
 		}
 	}
-	s.Processes, s.Checked = sorted(s.Processes), sorted(s.Checked)
+	s.Processes, s.Checked, s.Cgroups = sorted(s.Processes), sorted(s.Checked), sorted(s.Cgroups)
 	return s
 }
 

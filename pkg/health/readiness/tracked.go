@@ -34,9 +34,10 @@ func (p *plan) track(config *cib.Element, members map[string][]*resource) {
 	}
 }
 
+// trackedProcess is the process that a Track resource looks for. That of a unit is taken to have the unit's name.
 func (r *resource) trackedProcess() string {
-	if r.op.Params["check"] == "process" {
-		return r.op.Params["request"]
+	if check := r.op.Params["check"]; check == "process" || check == "systemd" {
+		return strings.TrimSuffix(r.op.Params["request"], ".service")
 	}
 	return ""
 }

@@ -170,7 +170,7 @@ func (c *converter) primitive(line int, r haresources.Resource, id string, numbe
 	case id != "":
 	case r.Script == "IPaddr" && len(r.Args) > 0:
 		addr, _, _ := strings.Cut(r.Args[0], "/")
-		id = "IPaddr_" + strings.ReplaceAll(addr, ".", "_")
+		id = "IPaddr_" + strings.NewReplacer(".", "_", ":", "_").Replace(addr)
 	default:
 		id = fmt.Sprintf("%s_%d", r.Script, number)
 	}

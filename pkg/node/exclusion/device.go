@@ -5,10 +5,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/pengine"
 )
 
-// deviceName returns the device parameter of a file system, unless it names a server or no device.
+// deviceName returns the device of a file system, unless it names a server or no device.
 func deviceName(p pengine.Resource, here pengine.Node) string {
 	if p.Type() != "Filesystem" {
 		return ""
@@ -18,7 +19,7 @@ func deviceName(p pengine.Resource, here pengine.Node) string {
 	if !strings.ContainsAny(name, "/=-") || strings.Contains(name, ":/") || strings.HasPrefix(name, "//") {
 		return ""
 	}
-	return name
+	return agents.DevicePath(name)
 }
 
 // neighbours returns, for each primitive that is not alone on its device, the others.

@@ -1,6 +1,7 @@
 package exclusion
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -36,23 +37,26 @@ func SingleWriters(res *pengine.Result) (ids []string) {
 type Twin struct{ ID, Other, Thing string }
 
 // Twins returns the second resources for one unit, init script or disk. A disk may be mounted
-// twice, as for two subvolumes, by resources that always share their node.
-func Twins(res *pengine.Result) (twins []Twin) {
+// twice, as for two subvolumes, by resources that always share their node. find gives one
+// name to all that lead to the same disk.
+func Twins(res *pengine.Result, find func(device string) string) (twins []Twin) {
 	first := map[string]pengine.Resource{}
 	for _, top := range res.Top() {
 		for _, p := range primitives(top) {
-			thing, disk := "", deviceName(p, pengine.Node{})
+			thing, key, disk := "", "", deviceName(p, pengine.Node{})
 			switch {
 			case slices.Contains([]string{"systemd", "service", "lsb"}, p.Class()):
 				thing = "the service " + strings.TrimSuffix(p.Type(), ".service")
 			case disk != "" && top.Kind() != pengine.Clone && !strings.Contains(p.Params(pengine.Node{})["options"], "bind"):
-				thing = "the disk " + disk
+				disk = cmp.Or(p.Params(pengine.Node{})["device"], p.Params(pengine.Node{})["1"])
+				thing, key = "the disk "+disk, find(disk)
 			default:
 				continue
 			}
-			other, seen := first[thing]
+			key = cmp.Or(key, thing)
+			other, seen := first[key]
 			if !seen {
-				first[thing] = p
+				first[key] = p
 				continue
 			}
 			tied := anchors(res, other, nil)

@@ -43,7 +43,7 @@ func TestInstall(t *testing.T) {
 	if err != nil || keys.Mode().Perm() != 0o600 {
 		t.Errorf("the sample of authkeys: %v %v", keys, err)
 	}
-	for _, argv := range [][]string{{"bin/quorate", "--version"}, {"bin/cl_status", "--help"}, {"sbin/ipvsadm", "--help"}, {"bin/haresources2cib", "--help"}, {"lib/ocf/resource.d/quorate/IPaddr", "meta-data"}} {
+	for _, argv := range [][]string{{"bin/quorate", "--version"}, {"bin/cl_status", "--help"}, {"sbin/ipvsadm", "--help"}, {"bin/haresources2cib", "--help"}, {"lib/heartbeat/haresources2cib.py", "--help"}, {"lib/ocf/resource.d/quorate/IPaddr", "meta-data"}} {
 		out, err := exec.Command(filepath.Join(root, argv[0]), argv[1:]...).CombinedOutput()
 		if err != nil || len(out) == 0 {
 			t.Errorf("%q: %v\n%s", argv, err, out)
@@ -52,6 +52,16 @@ func TestInstall(t *testing.T) {
 	if list, err := filepath.Glob(filepath.Join(root, "share/pacemaker/*.rng")); err != nil || len(list) == 0 {
 		t.Errorf("no grammars: %v", err)
 	}
+	t.Run("python", func(t *testing.T) {
+		if _, err := exec.LookPath("python3"); err != nil {
+			t.Skip("SKIPPED: python3 is needed")
+		}
+		convert := exec.Command("python3", filepath.Join(root, "lib64/heartbeat/haresources2cib.py"), "/dev/stdin")
+		convert.Stdin = strings.NewReader("n1 192.0.2.205/24/eth0\n")
+		if out, err := convert.CombinedOutput(); err != nil || !strings.Contains(string(out), `value="192.0.2.205"`) {
+			t.Errorf("%v\n%s", err, out)
+		}
+	})
 	completes(t, root)
 	atBoot(t, dest, prefix)
 }
