@@ -80,8 +80,8 @@ func (e *Editor) Interface(ip netip.Addr) (nic string) {
 
 // Floating returns the addresses that the cluster moves for a service; either may be invalid.
 func (s Service) Floating() (virtual, gateway netip.Addr) {
-	if a, err := netip.ParseAddrPort(s.Get("address")); err == nil && strings.EqualFold(s.Get("floating"), "yes") && !s.Anycast().IsValid() {
-		virtual = a.Addr()
+	if strings.EqualFold(s.Get("floating"), "yes") && !s.Anycast().IsValid() {
+		virtual = s.Virtual().Addr()
 	}
 	gateway, _ = netip.ParseAddr(s.Get("gateway"))
 	return virtual, gateway

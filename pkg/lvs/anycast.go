@@ -20,8 +20,7 @@ func (s Service) Anycast() netip.Addr {
 	if !strings.EqualFold(s.Get("anycast"), "yes") {
 		return netip.Addr{}
 	}
-	a, _ := netip.ParseAddrPort(s.Get("address"))
-	return a.Addr()
+	return s.Virtual().Addr()
 }
 
 // Anycast returns the anycast addresses of all services.

@@ -16,14 +16,16 @@ import (
 // CheckKinds lists the kinds of checks for help and error messages.
 const CheckKinds = "tcp, udp, ping, http, https, dns, smtp, ftp, imap, imaps, pop, pops, ldap, ldaps, mysql, pgsql, oracle, nntp, radius, sip, simpletcp, http_proxy, external, shell, none"
 
-// compileChecks chains the checks of one real server; the zero Spec is no check.
-func (s Service) compileChecks(list []string, service *ipvs.Service, to netip.AddrPort, timeout time.Duration) (all probe.Spec, err error) {
+// compileChecks chains the checks of one real server; the zero Spec is no check. If one asks
+// the server's first TCP port, the further ones must accept a connection too, unless a check names them.
+func (s Service) compileChecks(list []string, service *ipvs.Service, to netip.AddrPort, further []uint16, timeout time.Duration) (all probe.Spec, err error) {
 	if len(list) == 0 {
 		if list = []string{"ping"}; strings.EqualFold(s.Get("protocol"), "tcp") && to.Port() != 0 {
 			list = []string{"tcp"}
 		}
 	}
-	for _, text := range slices.Backward(list) {
+	var specs []probe.Spec
+	for _, text := range list {
 		if text == "none" {
 			continue
 		}
@@ -31,6 +33,19 @@ func (s Service) compileChecks(list []string, service *ipvs.Service, to netip.Ad
 		if err != nil {
 			return all, fmt.Errorf("check %q: %w", text, err)
 		}
+		specs = append(specs, spec)
+	}
+	asks := func(port uint16) bool {
+		return slices.ContainsFunc(specs, func(c probe.Spec) bool {
+			return c.Addr == netip.AddrPortFrom(to.Addr(), port) && c.Kind != probe.Ping && c.Kind != probe.External
+		})
+	}
+	for _, port := range further {
+		if service.Protocol == ipvs.TCP && asks(to.Port()) && !asks(port) {
+			specs = append(specs, probe.Spec{Kind: probe.Connect, Addr: netip.AddrPortFrom(to.Addr(), port), Timeout: timeout})
+		}
+	}
+	for _, spec := range slices.Backward(specs) {
 		if all.Kind != "" {
 			spec.And = new(all)
 		}

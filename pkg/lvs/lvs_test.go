@@ -31,7 +31,7 @@ func TestMistakes(t *testing.T) {
 		{"address", "127.0.0.1:80", "can move"}, {"gateway", "127.0.0.1", "second address"},
 		{"method", "direct", "nat, dr, tunnel"}, {"scheduler", "random", "one of rr"}, {"interval", "0", "at least 100ms"},
 		{"netmask", "33", "1 to 32"}, {"gateway", "2001:db8::1", "same family"}, {"sheduler", "rr", "no setting"},
-		{"real", "web1", "not an IP address"}, {"real", "2001:db8::1", "family"}, {"real", "192.0.2.10", "floating address"},
+		{"real", "10.0.0.300", "not an IP address"}, {"real", "web1", "no address"}, {"real", "2001:db8::1", "family"}, {"real", "192.0.2.10", "floating address"},
 		{"real", "10.0.0.1 weight=-1", "0 to 65535"}, {"real", "10.0.0.1:81 method=dr", "use the method nat"}, {"fallback", "x", "fallback"},
 		{"check", "htp:/", "no kind"}, {"check", "http://host/x", "not a URL"}, {"check", "tcp:8080", "port=NUMBER"},
 		{"check", "http:/ expect=(", "regular expression"}, {"check", "http:/ expect=all well", "quote text"},

@@ -60,6 +60,8 @@ type ServiceReport struct {
 	// Address is ADDRESS:PORT or a firewall mark; Protocol is tcp, udp, sctp, fwm or fwm6.
 	Address  string `json:"address"`
 	Protocol string `json:"protocol"`
+	// Ports lists the ports of a service that has several. Address has the first of them.
+	Ports string `json:"ports,omitempty"`
 	// Holder is set on the director that has the address.
 	Holder bool `json:"holder,omitempty"`
 	// Fault says why this director cannot forward the service's packets.
@@ -75,8 +77,10 @@ type ServiceReport struct {
 
 // ServerReport is a real server as one director sees it.
 type ServerReport struct {
-	Address string      `json:"address"`
-	State   ServerState `json:"state"`
+	Address string `json:"address"`
+	// Name is the host name that it was given by, if any.
+	Name  string      `json:"name,omitempty"`
+	State ServerState `json:"state"`
 	// Drained is set while an administrator keeps new connections away from it.
 	Drained bool `json:"drained,omitempty"`
 	// Stalled is set by the holder of the address while the server is in service and completes no connection.

@@ -37,7 +37,7 @@ type Setting struct{ Name, Default, Help string }
 
 // Settings are all that a service has besides checks and real servers.
 var Settings = []Setting{
-	{"address", "", "virtual `ADDRESS:PORT`, fwmark:N or fwmark6:N"},
+	{"address", "", "virtual `ADDRESS:PORT`, where PORT may be 80,443 or 8000-8010; or fwmark:N or fwmark6:N"},
 	{"protocol", "tcp", "`PROTOCOL`: tcp, udp or sctp"},
 	{"method", "nat", "forwarding `METHOD`: nat, dr (direct routing) or tunnel"},
 	{"scheduler", "wrr", "IPVS `SCHEDULER`: " + strings.Join(ipvs.Schedulers, ", ")},
@@ -50,11 +50,12 @@ var Settings = []Setting{
 	{"failures", "2", "`NUMBER` of failed checks in a row that take a server out"},
 	{"retry-interval", "", "`TIME` from a failed check to the next, until the server is out (default: the interval)"},
 	{"on-failure", "", "`ACTION` for a failed server: quiesce keeps its connections, remove drops them (default: remove for UDP, else quiesce)"},
-	{"password", "", "`PASSWORD` of checks that log in; lrm:// takes it from cibsecret"},
-	{"radius-password", "", "shared `SECRET` of a RADIUS check; lrm:// takes it from cibsecret"},
+	{"password", "", "`PASSWORD` of checks that log in; lrm:// takes it from quorate secret"},
+	{"radius-password", "", "shared `SECRET` of a RADIUS check; lrm:// takes it from quorate secret"},
 	{"nic", "", "`INTERFACE` of the virtual address (default: by the routing table)"},
 	{"netmask", "", "prefix `LENGTH` of the virtual address (default: by the routing table)"},
 	{"gateway", "", "floating `ADDRESS` that NAT real servers in another network use as their router"},
+	{"origin", "", "`NAME` of the import that made the service; a new import of that file replaces or removes it"},
 	{"floating", "yes", "`no` leaves the virtual address to you"},
 	{"anycast", "no", "all fit directors serve the address, and their routing daemons announce it; --anycast=no ends that"},
 }
@@ -176,16 +177,20 @@ func (s Service) compileSettings() (ldirectord.Virtual, error) {
 	kind, number, _ := strings.Cut(s.Get("address"), ":")
 	if mark, err := strconv.ParseUint(number, 10, 32); err == nil && mark > 0 && (kind == "fwmark" || kind == "fwmark6") {
 		k.Mark, k.V6 = uint32(mark), kind == "fwmark6"
-	} else if a, err := netip.ParseAddrPort(s.Get("address")); err == nil && isHost(a.Addr()) {
-		k.Addr, k.Protocol = a, protocol
-	} else {
-		v.bad("address", "an address with a port, such as 192.0.2.10:80 or [2001:db8::10]:80")
+	} else if l, err := parseListen(s.Get("address")); err != nil {
+		v.err = cmp.Or(v.err, err)
+	} else if k.Addr, k.Protocol, out.Further = l.first, protocol, l.further; l.further != nil {
+		out.Ports = s.Get("address")[strings.LastIndexByte(s.Get("address"), ':')+1:]
 	}
 	k.Scheduler = v.oneOf("scheduler", ipvs.Schedulers...)
+	k.Persistent, k.Group, k.OnePacket = v.duration("persistent", 0), v.number("persistent-prefix", 0, 128), v.yes("one-packet")
+	// The kernel keeps persistence for each port, and only sh chooses the same server on all.
+	if out.Further != nil && k.Persistent > 0 && s.Settings["scheduler"] == "" {
+		k.Scheduler = "sh"
+	}
 	if k.Scheduler == "sh" || k.Scheduler == "mh" {
 		k.Flags = hashFallback
 	}
-	k.Persistent, k.Group, k.OnePacket = v.duration("persistent", 0), v.number("persistent-prefix", 0, 128), v.yes("one-packet")
 	out.Interval, out.Failures = v.duration("interval", minCheckTime), v.number("failures", 1, 1000)
 	out.Retry = v.duration("retry-interval", minCheckTime)
 	// With weight 0 a UDP flow would stay with a dead server, and dh would drop packets.
@@ -204,6 +209,18 @@ func (s Service) compileSettings() (ldirectord.Virtual, error) {
 	return out, v.err
 }
 
+func compileServer(text string, v *ldirectord.Virtual, method ipvs.Forward) (Real, ldirectord.Real, error) {
+	r, err := ParseReal(text)
+	switch {
+	case err != nil:
+	case !r.Addr.Addr().IsValid():
+		err = fmt.Errorf("real server %s has no address; add address=ADDRESS", r.Name)
+	case v.Further != nil && r.Addr.Port() != 0:
+		err = fmt.Errorf("real server %s has a port, but a service with several ports passes each on as it is; leave the port out, or add a service for each", r.Host())
+	}
+	return r, ldirectord.Real{Host: r.Host(), Destination: r.destination(&v.Service, method)}, err
+}
+
 func (s Service) compileServers(out *ldirectord.Virtual) error {
 	v := &values{get: s.Get}
 	method, timeout := v.method(), v.duration("check-timeout", minCheckTime)
@@ -213,16 +230,15 @@ func (s Service) compileServers(out *ldirectord.Virtual) error {
 	if len(s.Reals) == 0 {
 		return errors.New("it needs at least one real server (--real ADDRESS)")
 	}
-	table := out.Service
+	table, single := out.Service, s.listen().single
 	for _, text := range s.Reals {
-		r, err := ParseReal(text)
+		r, server, err := compileServer(text, out, method)
 		if err != nil {
 			return err
 		}
-		server := ldirectord.Real{Host: r.Addr.Addr().String(), Destination: r.destination(&out.Service, method)}
 		out.Drained[server.Addr] = r.Drained
 		switch k := out.Service; {
-		case server.Addr == k.Addr || server.Host == s.Get("gateway"):
+		case server.Addr == k.Addr || server.Addr.Addr().String() == s.Get("gateway"):
 			return fmt.Errorf("real server %s has the floating address; give the server's own", server.Host)
 		case server.Addr.Addr().Is6() != (k.V6 || k.Addr.Addr().Is6()) && server.Forward != ipvs.Tunnel:
 			return fmt.Errorf("real server %s is not of the virtual address's family; only the method tunnel can mix IPv4 and IPv6", server.Host)
@@ -233,7 +249,7 @@ func (s Service) compileServers(out *ldirectord.Virtual) error {
 		if len(checks) == 0 {
 			checks = s.Checks
 		}
-		if server.Check, err = s.compileChecks(checks, &out.Service, server.Addr, timeout); err != nil {
+		if server.Check, err = s.compileChecks(checks, &out.Service, server.Addr, single, timeout); err != nil {
 			return err
 		}
 		out.Reals, table.Destinations = append(out.Reals, server), append(table.Destinations, server.Destination)
@@ -241,14 +257,14 @@ func (s Service) compileServers(out *ldirectord.Virtual) error {
 	if err := (ipvs.Table{table}).Validate(); err != nil || s.Get("fallback") == "" {
 		return err
 	}
-	r, err := ParseReal(s.Get("fallback"))
+	r, fallback, err := compileServer(s.Get("fallback"), out, method)
 	if err != nil {
 		return fmt.Errorf("fallback: %w", err)
 	}
-	if r.Addr.Addr().IsLoopback() {
-		method = ipvs.Route // delivered locally; NAT to a loopback address is refused by the kernel
+	if r.Addr.Addr().IsLoopback() && r.Forward == "" {
+		fallback.Forward = ipvs.Route // delivered locally; NAT to a loopback address is refused by the kernel
 	}
-	out.Fallback = &ldirectord.Real{Host: r.Addr.Addr().String(), Destination: r.destination(&out.Service, method)}
+	out.Fallback = &fallback
 	table.Destinations = []ipvs.Destination{out.Fallback.Destination}
 	return ipvs.Table{table}.Validate()
 }

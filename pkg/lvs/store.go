@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/lvs/ipvs"
 )
 
 // The definitions are meta attributes of the director resource, one set for each service.
@@ -57,15 +58,23 @@ func (s Setup) Validate() error {
 	names, keys := map[string]bool{}, map[string]string{}
 	for _, d := range s.Services {
 		v, err := d.Compile()
-		switch key := v.Service.Key(); {
+		ports := v.Spread(v.Service)
+		switch i := slices.IndexFunc(ports, func(k ipvs.Service) bool { return keys[k.Key()] != "" }); {
 		case err != nil:
 			errs = append(errs, err)
 		case names[d.Name]:
 			errs = append(errs, fmt.Errorf("virtual service %s exists already; change it with: quorate lvs set %[1]s", d.Name))
-		case keys[key] != "":
-			errs = append(errs, fmt.Errorf("virtual service %s: %s is the address of %s already", d.Name, d.Get("address"), keys[key]))
+		case i >= 0:
+			address := d.Get("address")
+			if v.Further != nil {
+				address = ports[i].Addr.String()
+			}
+			errs = append(errs, fmt.Errorf("virtual service %s: %s is the address of %s already", d.Name, address, keys[ports[i].Key()]))
 		default:
-			names[d.Name], keys[key] = true, d.Name
+			names[d.Name] = true
+			for _, k := range ports {
+				keys[k.Key()] = d.Name
+			}
 		}
 	}
 	if s.SyncID < 0 || s.SyncID > 255 {

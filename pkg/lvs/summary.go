@@ -125,6 +125,14 @@ func groupServers(views []View) (out []serverGroup) {
 	return out
 }
 
+// Title is the address of a server, followed by its name if it has one.
+func (r ServerReport) Title() string {
+	if r.Name == "" {
+		return r.Address
+	}
+	return r.Address + " (" + r.Name + ")"
+}
+
 // Condition is the state of a server for people.
 func (r ServerReport) Condition() string {
 	if r.Drained {
@@ -146,7 +154,7 @@ func ReportLines(reports []Report) (out []string) {
 			out = append(out, f.Text)
 		}
 		for _, g := range groupServers(views) {
-			line := fmt.Sprintf("%s -> %s: %s [ %s ] weight %d, connections %d", views[0].Name, g.Address, g.Condition(), strings.Join(g.nodes, " "), g.Weight, g.Active)
+			line := fmt.Sprintf("%s -> %s: %s [ %s ] weight %d, connections %d", views[0].Name, g.Title(), g.Condition(), strings.Join(g.nodes, " "), g.Weight, g.Active)
 			if g.Reason != "" {
 				line += ": " + g.Reason
 			}

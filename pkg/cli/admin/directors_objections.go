@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/lvs"
+	"github.com/quorate/quorate/pkg/lvs/ipvs"
 	"github.com/quorate/quorate/pkg/probe"
 )
 
@@ -56,8 +57,9 @@ func Objections(ctx context.Context, live, want *cib.Element, probe bool) (out [
 
 // rivals tells of an ldirectord that runs the same service from a file.
 func rivals(reports []lvs.Report, s lvs.Service) []string {
+	own, _ := s.Compile() // the change is valid
 	same := func(v lvs.ServiceReport) bool {
-		return v.Address == s.Get("address") && v.Protocol == s.Get("protocol")
+		return v.Protocol == s.Get("protocol") && slices.ContainsFunc(own.Spread(own.Service), func(k ipvs.Service) bool { return k.Addr.String() == v.Address })
 	}
 	for _, r := range reports {
 		if r.Source != lvs.Source && slices.ContainsFunc(r.Services, same) {

@@ -2,7 +2,9 @@ package admin
 
 import (
 	"cmp"
+	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -10,10 +12,12 @@ import (
 
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/lvs"
+	"github.com/quorate/quorate/pkg/lvs/ldirectord"
 )
 
-const syntaxHelp = `A real server is 'ADDRESS[:PORT] [OPTION=VALUE]...', with the options weight,
-method, max and min (connection limits) and check.
+const syntaxHelp = `A real server is 'HOST[:PORT] [OPTION=VALUE]...', with the options weight,
+method, max and min (connection limits) and check. A host name is resolved once,
+by this command, unless the option address gives its address.
 
 A check is 'KIND[:REQUEST] [OPTION=VALUE]...', such as http:/health or
 'https:/ expect=^OK$ host=www.example.com'. The options are expect, port, address,
@@ -54,7 +58,8 @@ func (d *serviceFlags) quorumChoice() string {
 }
 
 // applyTo changes what the flags name.
-func (d *serviceFlags) applyTo(setup *lvs.Setup, s *lvs.Service) error {
+func (d *serviceFlags) applyTo(ctx context.Context, env *cli.Env, setup *lvs.Setup, s *lvs.Service) error {
+	old := lvs.Service{Settings: maps.Clone(s.Settings), Reals: s.Reals}
 	for _, x := range lvs.Settings {
 		if f := d.flags.Lookup(x.Name); f.Changed {
 			s.Settings[x.Name] = f.Value.String()
@@ -72,18 +77,30 @@ func (d *serviceFlags) applyTo(setup *lvs.Setup, s *lvs.Service) error {
 			return err
 		}
 	}
+	given := lvs.Service{Name: s.Name, Settings: s.Settings, Reals: d.reals}
+	notes, err := given.Resolve(&old, ldirectord.Resolver(ctx))
+	if err != nil {
+		return err
+	}
+	for _, note := range notes {
+		fmt.Fprintln(env.Stderr, "warning:", note)
+	}
 	var added []string
-	for _, text := range d.reals {
+	for _, text := range given.Reals {
 		r, err := lvs.ParseReal(text)
 		if err != nil {
 			return err
 		}
 		redefine := func(old *lvs.Real) bool {
 			r.Drained = r.Drained || old.Drained
+			if r.Name == "" {
+				r.Name = old.Name
+			}
 			*old = r
 			return true
 		}
-		if !s.EditReals(s.Endpoint(r), redefine) {
+		same := r
+		if same.Addr = s.Endpoint(r); !s.EditReals(same, redefine) {
 			added = append(added, text)
 		}
 	}
@@ -100,6 +117,7 @@ connection sync and the kernel settings. It prints what the real servers need.
 
 ` + syntaxHelp,
 		Example: `  quorate lvs add web 192.0.2.10:80 --real 10.0.0.11 --real 10.0.0.12 --check http:/health
+  quorate lvs add shop 192.0.2.11:80,443 --real web1 --real web2
   quorate lvs add dns '[2001:db8::10]:53' --protocol udp --method dr --real 2001:db8::11 --check dns`,
 		Args: cobra.ExactArgs(2),
 	}
@@ -108,7 +126,7 @@ connection sync and the kernel settings. It prints what the real servers need.
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		reports, err := ch.define(cmd.Context(), "Add virtual service "+args[0], args[0], d.quorumChoice(), func(setup *lvs.Setup) error {
 			s := lvs.Service{Name: args[0], Settings: map[string]string{"address": args[1]}}
-			err := d.applyTo(setup, &s)
+			err := d.applyTo(cmd.Context(), env, setup, &s)
 			if s.Anycast().IsValid() {
 				for name, value := range lvs.AnycastDefaults {
 					s.Settings[name] = cmp.Or(s.Settings[name], value)
@@ -147,7 +165,7 @@ redefines it, --check replaces all checks, and an empty value restores a default
 			if err != nil {
 				return err
 			}
-			return d.applyTo(setup, s)
+			return d.applyTo(cmd.Context(), env, setup, s)
 		})
 		if err != nil {
 			return err

@@ -22,7 +22,7 @@ func editServer(setup *lvs.Setup, name, server string, f func(*lvs.Real) (keep b
 	if _, err := findService(setup, name); name != "" && err != nil {
 		return err
 	}
-	at, err := lvs.ParseServer(server)
+	at, err := lvs.ParseHost(server)
 	if err != nil {
 		return err
 	}
@@ -51,9 +51,9 @@ func targetOf(args []string) target {
 func (t target) String() string { return t.server + " in " + cmp.Or(t.name, "all services") }
 
 func (t target) selects(r lvs.ServerReport) bool {
-	server, _ := lvs.ParseServer(t.server)
+	server, _ := lvs.ParseHost(t.server)
 	at, err := netip.ParseAddrPort(r.Address)
-	return err == nil && lvs.Selects(server, at)
+	return err == nil && server.Selects(r.Name, at)
 }
 
 // changeServer edits a real server. If that takes it out of service, it must not be the last.

@@ -123,14 +123,10 @@ func printAdvice(w io.Writer, setup lvs.Setup, name string, reports []lvs.Report
 func natNeeds(setup lvs.Setup, name string, servers []netip.Addr, nets Networks) (purpose string, commands []string, note string) {
 	const route = "ip route replace default via "
 	purpose, note = "route the replies through the active director", "Clients in the real servers' own network cannot use NAT."
-	virtualOf := func(s lvs.Service) netip.Addr {
-		a, _ := netip.ParseAddrPort(s.Get("address"))
-		return a.Addr()
-	}
 	own := *setup.Find(name)
-	vip := virtualOf(own)
+	vip := own.Virtual().Addr()
 	for _, s := range append([]lvs.Service{own}, setup.Services...) {
-		if _, gateway := s.Floating(); gateway.IsValid() && virtualOf(s) == vip {
+		if _, gateway := s.Floating(); gateway.IsValid() && s.Virtual().Addr() == vip {
 			return purpose, []string{route + gateway.String()}, note
 		}
 	}

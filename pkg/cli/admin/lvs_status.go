@@ -114,9 +114,9 @@ func (s status) print(out io.Writer) error {
 		fmt.Fprintln(w, "!", plain.Line(f.Text))
 	}
 	for _, views := range lvs.ByService(s.Directors) {
-		fmt.Fprintf(w, "%s: %s%s\n  SERVER\tDIRECTOR\tSTATE\tWEIGHT\tACTIVE\tINACTIVE\tREASON\n", views[0].Name, views[0].Key(), holders(views))
+		fmt.Fprintf(w, "%s: %s%s\n  SERVER\tDIRECTOR\tSTATE\tWEIGHT\tACTIVE\tINACTIVE\tREASON\n", views[0].Name, views[0].Title(), holders(views))
 		for _, r := range lvs.Rows(views) {
-			fmt.Fprintf(w, "  %s\t%s\t%s\t%d\t%d\t%d\t%s\n", r.Address, strings.Join(r.Nodes, " "), r.Condition(), r.Weight, r.Active, r.Inactive, cmp.Or(plain.Line(r.Reason), "-"))
+			fmt.Fprintf(w, "  %s\t%s\t%s\t%d\t%d\t%d\t%s\n", r.Title(), strings.Join(r.Nodes, " "), r.Condition(), r.Weight, r.Active, r.Inactive, cmp.Or(plain.Line(r.Reason), "-"))
 		}
 		fmt.Fprintln(w)
 	}

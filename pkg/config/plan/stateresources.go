@@ -62,7 +62,7 @@ func (k *keeper) drains(old, director *cib.Element) *cib.Element {
 			if server.Drained != was.Drained {
 				server.Drained = was.Drained
 				changed = changed.WithReplaced(p, p.WithAttr("value", server.String()))
-				k.notes = append(k.notes, fmt.Sprintf("real server %s of %s stays %s", server.Addr.Addr(), strings.Split(name, ".")[1], map[bool]string{true: "drained", false: "in service"}[was.Drained]))
+				k.notes = append(k.notes, fmt.Sprintf("real server %s of %s stays %s", server.Host(), strings.Split(name, ".")[1], map[bool]string{true: "drained", false: "in service"}[was.Drained]))
 			}
 		}
 		director = director.WithReplaced(set, changed)
@@ -71,7 +71,7 @@ func (k *keeper) drains(old, director *cib.Element) *cib.Element {
 }
 
 // formerServer returns what a real server was in the old director. Its name has its port, which
-// changes with that of the service; then a drained server with its address stands for it.
+// changes with that of the service; then a drained server with its address or host name stands for it.
 func formerServer(old *cib.Element, name string, server lvs.Real) (was lvs.Real) {
 	if p := pairNamed(old, "meta_attributes", name); p != nil {
 		was, _ = lvs.ParseReal(valueOf(p)) // what cannot be read is not drained
@@ -80,7 +80,7 @@ func formerServer(old *cib.Element, name string, server lvs.Real) (was lvs.Real)
 	service, _, _ := strings.Cut(name, ".real.")
 	for _, set := range plainSets(old, "meta_attributes") {
 		for _, p := range set.All("nvpair") {
-			if r, err := lvs.ParseReal(valueOf(p)); err == nil && strings.HasPrefix(p.Get("name"), service+".real.") && r.Addr.Addr() == server.Addr.Addr() && r.Drained {
+			if r, err := lvs.ParseReal(valueOf(p)); err == nil && strings.HasPrefix(p.Get("name"), service+".real.") && (r.Addr.Addr() == server.Addr.Addr() || r.Host() == server.Host()) && r.Drained {
 				return r
 			}
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/config/plan"
 	"github.com/quorate/quorate/pkg/edit"
+	"github.com/quorate/quorate/pkg/lvs/ldirectord"
 	"github.com/quorate/quorate/pkg/postgres/definition"
 )
 
@@ -45,6 +46,8 @@ type builder struct {
 	offline bool
 	// newNames names the addresses of virtual services, and chooses their sync id, as a new cluster would.
 	newNames bool
+	// lookup resolves the names of real servers.
+	lookup ldirectord.Lookup
 	// lines has the line of each id, and of "ID NAME" for the names in an object.
 	lines map[string]int
 }
@@ -67,7 +70,8 @@ func (f *File) Build(ctx context.Context, live *cib.Element, catalog *agentmeta.
 	if err := b.err(); err != nil {
 		return nil, err
 	}
-	want, b.Kept = plan.KeepState(b.live, want, plan.Declared)
+	want, kept := plan.KeepState(b.live, want, plan.Declared)
+	b.Kept = append(b.Kept, kept...)
 	want = b.withoutEmptied(want)
 	m, old := newMatcher(b.live, want), b.live.First("configuration")
 	conf := m.adopt(old, want.First("configuration"))

@@ -1,6 +1,7 @@
 package clusterfile
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 
@@ -58,6 +59,10 @@ func (b *builder) setup() (setup lvs.Setup) {
 	shared := map[string]*value{}
 	for _, f := range b.top.get("lvs").all() {
 		s := b.service(f)
+		if err := b.resolveServers(&s); err != nil {
+			b.add(cmp.Or(f.get("real"), f.value).line, "", "%v", err)
+			continue
+		}
 		if _, err := s.Compile(); err != nil {
 			b.add(blame(f, s, err), "", "%v", err)
 			continue

@@ -100,8 +100,8 @@ func virtuals(reports []lvs.Report) map[netip.Addr]virtual {
 		for _, s := range r.Services {
 			at, _ := netip.ParseAddrPort(s.Address) // a firewall mark has none
 			v := out[at.Addr()]
-			if s.Protocol == "tcp" && at.Port() != 0 && s.Serves() {
-				v.ports = append(v.ports, at.Port())
+			if s.Protocol == "tcp" && s.Serves() {
+				v.ports = append(v.ports, s.OpenPorts()...)
 			}
 			for _, server := range s.Servers {
 				if real, err := netip.ParseAddrPort(server.Address); err == nil && !slices.Contains(v.reals, real.Addr()) {

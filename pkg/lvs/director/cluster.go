@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/lvs"
+	"github.com/quorate/quorate/pkg/lvs/ipvs"
 	"github.com/quorate/quorate/pkg/lvs/ldirectord"
 )
 
@@ -94,11 +95,15 @@ func compileSetup(setup lvs.Setup, old *ldirectord.Config) (cfg *ldirectord.Conf
 			}
 			v = old.Virtuals[i]
 		}
-		if taken[v.Service.Key()] {
+		ports := v.Spread(v.Service)
+		if slices.ContainsFunc(ports, func(k ipvs.Service) bool { return taken[k.Key()] }) {
 			refused = append(refused, fmt.Sprintf("virtual service %s is not in force: another has its address", s.Name))
 			continue
 		}
-		taken[v.Service.Key()], cfg.Virtuals = true, append(cfg.Virtuals, v)
+		for _, k := range ports {
+			taken[k.Key()] = true
+		}
+		cfg.Virtuals = append(cfg.Virtuals, v)
 	}
 	return cfg, refused
 }

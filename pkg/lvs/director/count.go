@@ -64,6 +64,9 @@ func (d *Daemon) countIfDue(ctx context.Context, now time.Time) {
 				list, _ = d.Kernel.Connections(ctx) // without them no server is blamed
 				nodes = clientpath.Read(root).Askers()
 			}
+			first := firstPortsOf(cfg)
+			first.fold(out.table)
+			first.foldConnections(list)
 			out.stalls = before.next(out.table, list, nodes)
 		})
 		out.at = time.Now()

@@ -216,8 +216,8 @@ func (d *Daemon) inherit(ctx context.Context, keys []string) error {
 		return err
 	}
 	keep := map[string]bool{}
-	for _, s := range d.m.services {
-		keep[s.key] = true
+	for _, key := range d.m.kernelKeys() {
+		keep[key] = true
 	}
 	var changes []ipvs.Change
 	for _, s := range there {
@@ -331,9 +331,12 @@ func (d *Daemon) apply(ctx context.Context) {
 			o.host.problems = append(o.host.problems, "connections are not synchronised: "+oneLine(err.Error()))
 		}
 		if o.err != nil {
-			taken := present(ctx, d.Kernel)
+			taken := map[string]bool{}
+			for _, s := range present(ctx, d.Kernel) {
+				taken[s.Key()] = true
+			}
 			for _, s := range t {
-				if !slices.ContainsFunc(taken, func(k ipvs.Service) bool { return k.Key() == s.Key() }) {
+				if !taken[s.Key()] {
 					o.host.faults[s.Key()] = "the kernel refuses the service"
 				}
 			}

@@ -73,11 +73,7 @@ func readMemory(file string, now time.Time) (m memory, err error) {
 
 // memory is what is to be kept.
 func (m *Machine) memory() memory {
-	out := memory{Health: m.Health()}
-	for _, s := range m.services {
-		out.Services = append(out.Services, s.key)
-	}
-	return out
+	return memory{Health: m.Health(), Services: m.kernelKeys()}
 }
 
 func writeMemory(file string, m memory) error {

@@ -443,7 +443,7 @@ func (m *Machine) Table() ipvs.Table {
 			v.Destinations = slices.DeleteFunc(v.Destinations, func(d ipvs.Destination) bool { return d.Addr == s.Fallback.Addr })
 			v.Destinations = append(v.Destinations, s.Fallback.Destination)
 		}
-		t = append(t, v)
+		t = append(t, s.Spread(v)...)
 	}
 	return t
 }

@@ -26,7 +26,7 @@ func (m *Machine) report(actual ipvs.Table) []lvs.ServiceReport {
 	}
 	out := make([]lvs.ServiceReport, 0, len(m.services))
 	for _, s := range m.services {
-		v := lvs.ServiceReport{Name: cmp.Or(s.Name, s.name), Address: s.name, Protocol: strings.ToLower(string(s.Service.Protocol))}
+		v := lvs.ServiceReport{Name: cmp.Or(s.Name, s.name), Address: s.name, Ports: s.Ports, Protocol: strings.ToLower(string(s.Service.Protocol))}
 		if v.Substitute = s.substitute(); s.Service.Mark != 0 {
 			if v.Protocol = "fwm"; s.Service.V6 {
 				v.Protocol = "fwm6"
@@ -38,6 +38,9 @@ func (m *Machine) report(actual ipvs.Table) []lvs.ServiceReport {
 		for _, r := range s.servers {
 			d := counted[s.key][r.Addr]
 			x := lvs.ServerReport{Address: r.Addr.String(), State: lvs.Unknown, Drained: r.drained || r.held, Active: d.Active, Inactive: d.Inactive}
+			if host, _ := lvs.ParseHost(r.Host); host.Name != "" { // the address stands for what cannot be read
+				x.Name = host.Name
+			}
 			switch {
 			case r.returning:
 			case r.up:

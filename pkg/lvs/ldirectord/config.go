@@ -2,6 +2,7 @@ package ldirectord
 
 import (
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/pkg/lvs/ipvs"
@@ -45,6 +46,9 @@ type Virtual struct {
 	Line int
 	// Service is the service as IPVS has it, without destinations.
 	Service ipvs.Service
+	// Further are more ports of the service, and Ports is all of them as written. A file has neither.
+	Further []uint16
+	Ports   string
 	Mode    Mode
 	Reals   []Real
 	// Fallback serves when no real server does; nil is none.
@@ -70,6 +74,19 @@ type Virtual struct {
 	Name, Comment string
 	// Drained servers get no new connections, whatever their checks find.
 	Drained map[netip.AddrPort]bool
+}
+
+// Spread returns s, which is the service with any destinations, once for each of its ports.
+func (v *Virtual) Spread(s ipvs.Service) ipvs.Table {
+	table := ipvs.Table{s}
+	for _, port := range v.Further {
+		s.Addr, s.Destinations = netip.AddrPortFrom(s.Addr.Addr(), port), slices.Clone(s.Destinations)
+		for i, d := range s.Destinations {
+			s.Destinations[i].Addr = netip.AddrPortFrom(d.Addr.Addr(), port)
+		}
+		table = append(table, s)
+	}
+	return table
 }
 
 // Real is one real server.
