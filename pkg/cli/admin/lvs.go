@@ -42,6 +42,8 @@ type changer struct {
 	missing func([]lvs.Report) string
 	// notes are printed with the plan of the change.
 	notes []string
+	// whole: the change replaces resources too, and must not take down those that stay.
+	whole bool
 }
 
 func newChanger(env *cli.Env, c *cobra.Command) *changer {
@@ -91,7 +93,11 @@ func (c *changer) store(ctx context.Context, title string, f func(*cib.Element) 
 			return nil, exitcode.Errorf(code, "%w\nNothing was changed.", err)
 		}
 		c.before, c.setup = lvs.Stored(root), lvs.Stored(want)
-		change := &edit.Change{Title: title, Live: root, Want: want, Notes: c.notes, Objections: Objections(ctx, root, want, !c.DryRun && !c.Force)}
+		change := &edit.Change{Title: title, Live: root, Want: want}
+		if c.whole {
+			change = edit.Replacement(title, root, want)
+		}
+		change.Notes, change.Objections = c.notes, append(change.Objections, Objections(ctx, root, want, !c.DryRun && !c.Force)...)
 		for _, s := range c.setup.Services {
 			old := c.before.Find(s.Name)
 			changed := func(setting string) bool { return old == nil || old.Get(setting) != s.Get(setting) }

@@ -30,7 +30,8 @@ const importHelp = `
 
 It prints the plan, and every line that it does not carry over or whose meaning
 changes. It runs no check or script, needs no running cluster, and changes nothing
-without --apply.`
+without --apply. If the file was imported before, it prints the difference, and
+--apply makes only that.`
 
 // NewImport returns the parent of the commands that import other programs' configurations.
 func NewImport(env *cli.Env) *cobra.Command {
@@ -77,6 +78,7 @@ func newImportLdirectord(env *cli.Env) *cobra.Command {
 func importer(env *cli.Env, c *cobra.Command, read func(ctx context.Context, file string, root *cib.Element) (*lvsimport.Plan, error)) *cobra.Command {
 	ch := newChanger(env, c)
 	apply := c.Flags().Bool("apply", false, "make the change")
+	yes := c.Flags().BoolP("yes", "y", false, "remove without asking what the file had at an earlier import")
 	asXML := c.Flags().Bool("xml", false, "print the resulting configuration, for quorate cib plan")
 	asYAML := c.Flags().Bool("yaml", false, "print the resulting configuration as a cluster file, for quorate apply")
 	c.MarkFlagsMutuallyExclusive("apply", "xml", "yaml")
@@ -101,6 +103,9 @@ func importer(env *cli.Env, c *cobra.Command, read func(ctx context.Context, fil
 			printImportPlan(env.Stdout, plan)
 		}
 		want, err := plan.Apply(doc.Root)
+		if ch.whole = plan.Repeats(doc.Root); err == nil && ch.whole && !*asXML && !*asYAML && !ch.DryRun {
+			printImportDifference(cmd.Context(), ch, doc.Root, want)
+		}
 		switch {
 		case err != nil:
 			return exitcode.Errorf(exitcode.DataErr, "%s: %w", args[0], err)
@@ -109,10 +114,17 @@ func importer(env *cli.Env, c *cobra.Command, read func(ctx context.Context, fil
 		case *asXML:
 			_, err = want.First("configuration").WriteTo(env.Stdout)
 		case *apply && !ch.Force && slices.ContainsFunc(plan.Notes, func(n lvsimport.Note) bool { return n.Fate == lvsimport.Unsafe }):
-			return exitcode.Errorf(exitcode.Unsafe, "nothing was changed, because checks depend on keepalived, and an address could stay on a node that has failed. Correct the lines marked UNSAFE, or add --force.")
+			return exitcode.Errorf(exitcode.Unsafe, "nothing was changed, because scripts depend on keepalived, and an address could stay on a node that has failed. Correct the lines marked UNSAFE, or add --force.")
 		case *apply || ch.DryRun && doc.Live:
-			reports, err := ch.store(cmd.Context(), "Import "+args[0], plan.Apply)
-			ch.summarise("", reports)
+			if ch.whole && !ch.DryRun && !*yes {
+				if err := confirmImport(env, args[0], doc.Root, want); err != nil {
+					return err
+				}
+			}
+			err = storeImport(cmd.Context(), ch, "Import "+args[0], plan, doc.Root, want)
+			if plan.Mail != nil && slices.Contains(alert.Targets(doc.Root), *plan.Mail) {
+				return err
+			}
 			return addMail(cmd.Context(), ch, plan.Mail, err)
 		default:
 			_, err = fmt.Fprintln(env.Stdout, "Nothing was changed. Add --apply to make this change.")
@@ -120,6 +132,21 @@ func importer(env *cli.Env, c *cobra.Command, read func(ctx context.Context, fil
 		return err
 	}
 	return c
+}
+
+func storeImport(ctx context.Context, ch *changer, title string, plan *lvsimport.Plan, live, want *cib.Element) (err error) {
+	undo := func() {}
+	if ch.whole && !ch.DryRun {
+		undo, err = startTrackers(ctx, ch, live, want)
+	}
+	var reports []lvs.Report
+	if err == nil {
+		reports, err = ch.store(ctx, title, plan.Apply)
+	}
+	if ch.summarise("", reports); err != nil {
+		undo()
+	}
+	return err
 }
 
 func printImportPlan(w io.Writer, p *lvsimport.Plan) {

@@ -1,9 +1,11 @@
 package lvsimport
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -117,17 +119,21 @@ func (t Track) describe() string {
 	return fmt.Sprintf("%s where %s %s", verb, what, states[t.Reverse])
 }
 
-// addTo returns root with the group. trackers are the ids of the Track resources that earlier groups have added.
-func (g *Group) addTo(root *cib.Element, trackers map[Track]string) (*cib.Element, error) {
-	e := lvs.NewEditor(root)
-	id := e.FreeID(g.Name)
-	members, err := g.members(e, id)
+// addTo returns root with the group, in place of the one that it was in the document live, if any.
+// trackers are the ids of the Track resources that earlier groups have added.
+func (g *Group) addTo(root, live *cib.Element, was earlier, trackers map[Track]string) (*cib.Element, error) {
+	e, old := lvs.NewEditor(root), was.groups[g]
+	id := old.ID()
+	if old == nil {
+		id = e.FreeID(lvs.NewEditor(live).FreeID(g.Name)) // a group that has yet to return keeps its name
+	}
+	members, err := g.members(e, id, old)
 	if err != nil {
 		return nil, err
 	}
-	group := cib.New("group", "id", id).WithChildren(members...)
-	e.Resources = e.Resources.WithChild(lvs.WithAttributes(group, "meta_attributes", "resource-stickiness", memberStickiness))
-	d, score := edit.Definition{Meta: g.Notify.Meta}, preferScore
+	group := cib.New("group", "id", id).WithChildren(slices.Concat(members, addedTo(old))...)
+	e.Resources = e.Resources.WithChild(lvs.WithAttributes(group, "meta_attributes", "resource-stickiness", memberStickiness, originMeta, was.origin))
+	d, score := edit.Definition{Meta: g.Notify.Meta, Checks: []string{}}, preferScore
 	if g.Failback > 0 {
 		d.Failback, score = new(milliseconds(max(g.Failback, time.Second))), failbackScore
 	}
@@ -167,13 +173,36 @@ func set(root *cib.Element, id string, d edit.Definition) (*cib.Element, error) 
 	return c.Want, nil
 }
 
-func (g *Group) members(e *lvs.Editor, id string) (out []*cib.Element, err error) {
-	name := func(kind string, i int) string { return e.FreeID(fmt.Sprintf("%s-%s%d", id, kind, i+1)) }
-	for i, a := range g.Addresses {
+func (g *Group) members(e *lvs.Editor, id string, old *cib.Element) (out []*cib.Element, err error) {
+	former := old.All("primitive")
+	had := func(name string) bool {
+		return slices.ContainsFunc(former, func(m *cib.Element) bool { return m.ID() == name })
+	}
+	name := func(kind string, i int) string {
+		name := fmt.Sprintf("%s-%s%d", id, kind, i+1)
+		if had(name) {
+			return name
+		}
+		return e.FreeID(name)
+	}
+	// A new address comes after those that run, or they would restart.
+	addresses, next := slices.Clone(g.Addresses), 0
+	place := func(a Address) uint { return uint(memberFor(old, a)) }
+	slices.SortStableFunc(addresses, func(a, b Address) int { return cmp.Compare(place(a), place(b)) })
+	for _, a := range addresses {
+		var own string
+		if i := memberFor(old, a); i >= 0 {
+			own = former[i].ID()
+		}
+		for ; own == ""; next++ {
+			if !had(name("ip", next)) {
+				own = name("ip", next)
+			}
+		}
 		if other := e.HolderOn(a.Addr(), a.NIC); other != nil {
 			return nil, fmt.Errorf("address %s belongs to resource %s already; remove one of them", a.Addr(), other.ID())
 		}
-		out = append(out, lvs.WithAttributes(lvs.Address(name("ip", i), a.Addr(), a.NIC, strconv.Itoa(a.Bits())), "instance_attributes", a.Params...))
+		out = append(out, lvs.WithAttributes(lvs.Address(own, a.Addr(), a.NIC, strconv.Itoa(a.Bits())), "instance_attributes", a.Params...))
 	}
 	for i, r := range g.Routes {
 		out = append(out, lvs.Primitive(name("route", i), "Route", "10s", "20s", r...))

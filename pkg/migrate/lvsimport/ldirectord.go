@@ -3,6 +3,7 @@ package lvsimport
 import (
 	"cmp"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -35,7 +36,7 @@ func Ldirectord(file string, lookup ldirectord.Lookup, root *cib.Element) (*Plan
 	if err := diag.Refusal(remarks); err != nil {
 		return nil, err
 	}
-	p := &Plan{}
+	p := &Plan{Origin: filepath.Base(file)}
 	for _, r := range remarks {
 		p.Notes = append(p.Notes, Note{file, r.Line, Changed, "warning", r.Text})
 	}

@@ -7,18 +7,22 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/alert"
+	"github.com/quorate/quorate/pkg/config/plan"
 	"github.com/quorate/quorate/pkg/lvs"
 	"github.com/quorate/quorate/pkg/sys/bounded"
 )
 
 // Plan is what an import adds to the cluster.
 type Plan struct {
+	// Origin is the name of the file, without its directory.
+	Origin string
 	Groups []*Group
 	lvs.Setup
 	// Mail is the alert to add; nil is none. [Plan.Apply] leaves it out, because it is more than a part of the CIB.
@@ -50,21 +54,41 @@ func (n Note) String() string {
 	return fmt.Sprintf("%s:%d: %s: %s", n.File, n.Line, n.Keyword, n.Reason)
 }
 
-// Apply returns root with the plan added.
-func (p *Plan) Apply(root *cib.Element) (*cib.Element, error) {
+// Apply returns live with the plan added, in place of an earlier import of the file.
+func (p *Plan) Apply(live *cib.Element) (*cib.Element, error) {
 	if len(p.Groups)+len(p.Services) == 0 {
 		return nil, errors.New("there is no address and no virtual service to import")
 	}
-	trackers := map[Track]string{}
+	was, trackers := p.earlier(live), map[Track]string{}
+	root, err := was.removeGroups(live)
+	if err != nil {
+		return nil, err
+	}
 	for _, g := range p.Groups {
-		var err error
-		if root, err = g.addTo(root, trackers); err != nil {
+		if root, err = g.addTo(root, live, was, trackers); err != nil {
 			return nil, err
 		}
 	}
 	setup, _ := lvs.Read(root) // Write validates
-	setup.Services, setup.Sync, setup.SyncID = append(setup.Services, p.Services...), cmp.Or(p.Sync, setup.Sync), cmp.Or(p.SyncID, setup.SyncID)
-	return lvs.Write(root, setup)
+	setup.Sync, setup.SyncID = cmp.Or(p.Sync, setup.Sync), cmp.Or(p.SyncID, setup.SyncID)
+	setup.Services = slices.DeleteFunc(setup.Services, func(s lvs.Service) bool { return was.services[s.Name] && p.Find(s.Name) == nil })
+	for _, s := range p.Services {
+		s.Settings = maps.Clone(s.Settings)
+		s.Settings["origin"] = was.origin
+		if old := setup.Find(s.Name); old != nil && was.services[s.Name] {
+			*old = s
+		} else {
+			setup.Services = append(setup.Services, s)
+		}
+	}
+	if root, err = lvs.Write(root, setup); err != nil || !p.Repeats(live) {
+		return root, err
+	}
+	kept, _ := plan.KeepState(live, inFormerOrder(live, root), plan.Declared)
+	if root = live.WithReplaced(live.First("configuration"), kept.First("configuration")); len(plan.Diff(live, root)) == 0 {
+		return live, nil
+	}
+	return root, nil
 }
 
 // ServesWithoutQuorum reports whether an address is in a group that stays up without quorum.

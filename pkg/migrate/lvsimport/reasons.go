@@ -24,7 +24,7 @@ var reasons = []struct {
 	{"*garp_lower_prio_* *higher_prio_send_advert *lower_prio_no_advert notify_master_rx_lower_pri", Unneeded, "it concerns two masters; when two nodes had an address, the one that keeps it announces it again"},
 	{"accept debug max_auto_priority vrrp_priority vrrp_rt_priority vrrp_no_swap checker_priority checker_no_swap log_unknown_vrids dynamic_interfaces", Unneeded, "it concerns keepalived's own process and protocol"},
 	{"smtp* emailalert* no_email_faults no_checker_emails", Dropped, "quorate alert add sends mail about all events and changes of health"},
-	{"notify_up notify_down quorum_up quorum_down fallbackcommand *notify_fifo* notify_priority_changes", Dropped, "quorate alert add --program runs a program on events and changes of health; the metrics have each real server"},
+	{"notify_up quorum_up fallbackcommand *notify_fifo* notify_priority_changes", Dropped, "quorate alert add --program runs a program on events and changes of health; the metrics have each real server"},
 	{"garp_* vrrp_garp_* vrrp_gna_*", Dropped, "each address is announced by itself, on its own interface"},
 	{"use_vmac vmac_* use_ipvlan", Dropped, "addresses use the interface's own MAC address"},
 	{"static_*", Dropped, "move it to the node's network configuration"},

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -38,7 +39,7 @@ const (
 
 var (
 	definition = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?s)^\$(\w+)=(.*)$`) })
-	parameter  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\$\{\w+\}|\$\w+`) })
+	parameter  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\$\{(?:\w+|_(?:ENV|RANDOM)\s[^{}]*)\}|\$\w+`) })
 	condition  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^@(\^?)(\S*)\s*(.*)$`) })
 	// token is a comment, a quoted string, a brace, a word, or a quote that is not closed.
 	token = sync.OnceValue(func() *regexp.Regexp {
@@ -109,7 +110,7 @@ func (r *reader) readLine(file string, n int, line string, depth int) error {
 		r.params[m[1]] = withoutComment(m[2])
 		return nil
 	}
-	expanded, err := r.expand(line)
+	expanded, err := r.expand(file, n, line)
 	if err != nil {
 		return err
 	}
@@ -129,12 +130,16 @@ func (r *reader) readLine(file string, n int, line string, depth int) error {
 }
 
 // expand replaces the parameters in a line once. Each value is paid for before it is copied.
-func (r *reader) expand(line string) (expanded string, err error) {
+func (r *reader) expand(file string, n int, line string) (expanded string, err error) {
 	if !strings.Contains(line, "$") {
 		return line, nil
 	}
+	line = withoutComment(line)
 	expanded = parameter().ReplaceAllStringFunc(line, func(use string) string {
 		value, ok := r.params[strings.Trim(use, "${}")]
+		if !ok && err == nil && strings.HasPrefix(use, "${_") {
+			value, ok, err = r.predefined(file, n, use)
+		}
 		if !ok || err != nil {
 			return use
 		}
@@ -146,6 +151,33 @@ func (r *reader) expand(line string) (expanded string, err error) {
 	}
 	return expanded, err
 }
+
+// predefined returns the value of ${_ENV NAME} and ${_RANDOM MIN MAX}.
+func (r *reader) predefined(file string, n int, use string) (value string, ok bool, err error) {
+	words := strings.Fields(strings.Trim(use, "${}"))
+	var note string
+	switch {
+	case words[0] == "_ENV" && len(words) == 2:
+		if value, ok = os.LookupEnv(words[1]); !ok {
+			return "", false, fmt.Errorf("%s is not set; give it the value that keepalived has, as in %[1]s=VALUE quorate import keepalived FILE", words[1])
+		}
+		note = "it has the value from this command's environment, on every node"
+	case words[0] == "_RANDOM":
+		if value = "32767"; len(words) > 2 {
+			value = words[2]
+		}
+		note = "it is always " + value
+	default:
+		return "", false, nil
+	}
+	if note := (Note{file, n, Changed, use, note}); !slices.Contains(r.skipped, note) {
+		r.skipped = append(r.skipped, note)
+	}
+	return value, true, nil
+}
+
+// commentSigns are replaced last, or they would begin a comment.
+var commentSigns = strings.NewReplacer("${_HASH}", "#", "${_BANG}", "!")
 
 // split returns the tokens of a line without its comment. Most lines are plain words,
 // for which the regular expression is needlessly slow.
@@ -181,6 +213,7 @@ func (r *reader) readWords(file string, n int, words []string) error {
 	}
 	var s *statement
 	for _, w := range words {
+		w = commentSigns.Replace(w)
 		switch block := r.open[len(r.open)-1]; {
 		case strings.ContainsFunc(w, func(c rune) bool { return c < ' ' && c != '\t' }):
 			return fmt.Errorf("%q has a control character; remove that", w)

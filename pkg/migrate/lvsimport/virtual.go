@@ -18,6 +18,7 @@ func (k *keepalived) virtualServer(s *statement) {
 	set, method := serverSettings(s), forwarding(s.one("lb_kind", "lvs_method"), ipvs.Masq)
 	set["method"] = lvs.MethodName(method)
 	k.wantsMail(s, "checker", false)
+	k.serverDown(s)
 	var reals []lvs.Real
 	var t timing
 	quiesce := s.one("inhibit_on_failure").on()

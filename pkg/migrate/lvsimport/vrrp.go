@@ -3,6 +3,7 @@ package lvsimport
 import (
 	"cmp"
 	"net/netip"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -34,7 +35,7 @@ func convert(r *reader, file, text string, host Host) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	k := &keepalived{top: top, defs: top.all("global_defs"), host: host, floating: map[netip.Addr]bool{}}
+	k := &keepalived{Plan: Plan{Origin: filepath.Base(file)}, top: top, defs: top.all("global_defs"), host: host, floating: map[netip.Addr]bool{}}
 	k.global("script_user").rest()
 	k.Sync, k.secure = k.global("lvs_sync_daemon").arg(0), k.global("enable_script_security").on()
 	k.global("enable_script_security").remark(Changed, "who may write to the scripts is looked at now, and not again")

@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/edit"
+	"github.com/quorate/quorate/pkg/lvs"
 )
 
 func valueIn(t *testing.T, p *Plan, id, tag, name string) string {
@@ -89,6 +90,11 @@ func TestLinkLocalAddressOnTwoInterfaces(t *testing.T) {
 		t.Error(p.Groups[0], p.Groups[1], p.Notes)
 	}
 	root, _ := p.Apply(cib.Empty(""))
+	// Under another name than its members, the group does not pass for an earlier import.
+	e := lvs.NewEditor(root)
+	dmz := e.Resources.All("group")[1]
+	e.Resources = e.Resources.WithReplaced(dmz, dmz.WithAttr("id", "own"))
+	root = e.Root()
 	if _, err := imported(t, "vrrp_instance x {\ninterface eth1\nvirtual_ipaddress {\nfe80::1\n}\n}").Apply(root); err == nil {
 		t.Error("one interface has the address twice")
 	}
