@@ -86,6 +86,9 @@ func (c *Change) retryAll(node string, now time.Time) error {
 		}
 	}
 	c.Title = "Clear the failures on " + cmp.Or(node, "all nodes")
+	if len(c.Requests) == 0 {
+		c.Notes = append(c.Notes, "No failure is on record.")
+	}
 	return nil
 }
 

@@ -37,6 +37,11 @@ func Resources(root *cib.Element) []*cib.Element {
 
 // Find returns the element of a resource.
 func Find(root *cib.Element, id string) (*cib.Element, error) {
+	if section := root.Path("configuration", "resources"); section != nil { // a file looks up each of its resources, and most are at the top
+		if i := slices.IndexFunc(section.Children, func(e *cib.Element) bool { return e.ID() == id && isResource(e) }); i >= 0 {
+			return section.Children[i], nil
+		}
+	}
 	return pick(Resources(root), "resource", "id", id)
 }
 

@@ -45,8 +45,8 @@ var (
 	MountedAtBoot = EnabledAtBoot.variant(Kind{args: "resource node directory",
 		text: "$directory is managed by the cluster but also in /etc/fstab on $node: after a reboot it would be mounted twice", remedy: "remove the line, or add the option noauto"})
 
-	Unmanaged = resources.declare(Kind{code: "unmanaged", level: Warning, meaning: "a resource is not recovered", args: "resource", subject: "resource",
-		text: "$resource is unmanaged: it is not recovered if it fails", remedy: "quorate resource maintenance $resource off"})
+	Unmanaged = resources.declare(Kind{code: "unmanaged", level: Warning, meaning: "a resource is not recovered", args: "resource holder", subject: "resource",
+		text: "$resource is unmanaged: it is not recovered if it fails", remedy: "quorate resource maintenance $holder off"})
 	NoMonitor = resources.declare(Kind{code: "no-monitor", level: Warning, meaning: "an active resource, or its promoted role, has no monitor; fence devices and haresources mode are exempt",
 		args: "resource", subject: "resource", text: "$resource has no" + unwatched, remedy: "quorate resource set $resource --op monitor.interval=10s"})
 	MonitorDisabled   = NoMonitor.variant(Kind{args: "resource", text: "$resource has a disabled" + unwatched, remedy: "quorate resource set $resource --op monitor.enabled=true"})

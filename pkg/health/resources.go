@@ -412,7 +412,7 @@ func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []
 		}
 	case Unmanaged:
 		if !a.res.Maintenance() && !slices.ContainsFunc(a.res.Nodes(), pengine.Node.Maintenance) {
-			a.Findings.Add(finding.Unmanaged, r.ID)
+			a.Findings.Add(finding.Unmanaged, r.ID, leftAloneBy(first))
 		}
 	case Running:
 		switch top := first.Outermost(); {

@@ -21,7 +21,8 @@ func TestEverydayCommands(t *testing.T) {
 	// The command is killed while the resource stops.
 	c.ok(owner, "sh", "-c", "quorate resource restart web & until [ -e /run/stopping ]; do sleep 0.05; done; kill -9 $!; rm /run/slow")
 	c.says(owner, []string{"ls", "/run/slow"})
-	run(0, "quorate resource remove slow --dry-run; ! quorate export | grep restart")
+	run(0, "! quorate export | grep restart")
+	run(0, "quorate resource maintenance web", "slow is unmanaged", "fix: quorate resource maintenance web off")
 
 	run(0, "quorate resource add db Stateful --promotable", "promoted on")
 	out := c.ok(at, "quorate", "resource", "restart", "db")
