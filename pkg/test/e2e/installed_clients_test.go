@@ -9,11 +9,13 @@ import (
 )
 
 // unpackPackages puts the files of both packages in the place of Pacemaker's and Corosync's.
+// crmsh 4 reaches even its own node by ssh, which a lab lacks.
 const unpackPackages = `mkdir /run/usr /run/usr.work; mount -t overlay -o lowerdir=/usr,upperdir=/run/usr,workdir=/run/usr.work overlay /usr
 rm -rf /usr/share/pacemaker /etc/corosync
 ln -sf /lab/bin/quorate /var/lib/core/bin/quorate
 cp -a --remove-destination /var/lib/core/. /var/lib/compat/. /usr
 mkdir -p /var/log/crmsh /var/cache/crm /etc/ha.d/resource.d; install /dev/null /etc/ha.d/resource.d/IPaddr2
+printf '#!/bin/bash\nexec sh -c "${@: -1}"\n' | install /dev/stdin /usr/bin/ssh
 systemctl daemon-reload`
 
 // TestPcsAndCrmshAsInstalled has both clients work under systemd with the files of quorate-compat.
