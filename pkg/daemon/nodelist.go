@@ -8,7 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/cib"
@@ -25,8 +25,8 @@ const (
 // nodeListMark begins a file that the daemon may replace. The scripts of quorate-compat know it too.
 const nodeListMark = "# Written by Quorate for pcs. Changes are lost unless you delete this line.\n"
 
-// confWord is what corosync.conf can hold as a value: it has no quoting.
-var confWord = regexp.MustCompile(`^[^\s{}#]+$`)
+// confWord reports whether corosync.conf can hold a value: it has no quoting.
+func confWord(s string) bool { return s != "" && !strings.ContainsAny(s, " \t\r\n{}#") }
 
 // keepNodeList tells pcs the nodes, on a machine where pcs would run this program.
 func (d *Daemon) keepNodeList(ctx context.Context) {
@@ -60,12 +60,12 @@ func answersPcs() bool {
 
 // nodeList returns a corosync.conf. Corosync refuses its transport, so it cannot start a second cluster.
 func nodeList(cluster string, root *cib.Element) []byte {
-	if !confWord.MatchString(cluster) {
+	if !confWord(cluster) {
 		cluster = stackName
 	}
 	text := fmt.Appendf(nil, "%stotem {\n    version: 2\n    cluster_name: %s\n    transport: %s\n}\n\nnodelist {\n", nodeListMark, cluster, stackName)
 	for i, n := range root.Path("configuration", "nodes").All("node") {
-		if name, kind := n.Get("uname"), n.Get("type"); kind != "ping" && kind != "remote" && confWord.MatchString(name) {
+		if name, kind := n.Get("uname"), n.Get("type"); kind != "ping" && kind != "remote" && confWord(name) {
 			text = fmt.Appendf(text, "    node {\n        name: %s\n        ring0_addr: %[1]s\n        nodeid: %d\n    }\n", name, i+1)
 		}
 	}
