@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -154,8 +155,18 @@ func (c *cluster) ask(a nodeAnswers, name string, argv ...string) {
 func (c *cluster) stillAnswers(a nodeAnswers, name string) {
 	c.t.Helper()
 	for _, want := range a[name] {
-		c.says(name, inUTC(want.Argv), strings.Split(want.Out, "\n")...)
+		c.until("each line of:\n"+want.Out, func() (bool, string) {
+			r := c.run(name, inUTC(want.Argv)...)
+			missing := func(line string) bool { return !strings.Contains(newAuthors(r.out), line) }
+			return r.code == 0 && !slices.ContainsFunc(strings.Split(newAuthors(want.Out), "\n"), missing), r.String()
+		})
 	}
+}
+
+// newAuthors puts what "cib log" of an earlier release says of the cluster's own versions into today's words.
+func newAuthors(log string) string {
+	return strings.NewReplacer("unknown with crmd", "the cluster", "root with crmd", "the cluster",
+		"at an unknown time  unknown with unknown on unknown", "-                     the initial configuration").Replace(log)
 }
 
 // writeReleasedState has the released commands store one of everything, and read it on each node.

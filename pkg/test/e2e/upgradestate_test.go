@@ -93,13 +93,7 @@ func (c *cluster) startFromBackup(d storedData, conf string) {
 		c.want(n, 0, conf, "cat", "/etc/ha.d/ha.cf", "/etc/ha.d/authkeys")
 		c.says(n, []string{"cibsecret", "-C", "get", "vault", "1"}, d.Secret)
 	}
-	lines := strings.Split(d.History, "\n")
-	for i, line := range lines { // earlier releases gave the cluster's own versions a user
-		if strings.Contains(line, " with crmd on ") || strings.Contains(line, " with unknown on ") {
-			lines[i] = strings.Fields(line)[0] + " "
-		}
-	}
-	c.says(directors[0], []string{"quorate", "cib", "log"}, lines...)
+	c.says(directors[0], []string{"quorate", "cib", "log"}, strings.Split(newAuthors(d.History), "\n")...)
 }
 
 func readStoredData(t *testing.T, file string) (d storedData) {
