@@ -30,7 +30,9 @@ func (t *Transport) hear(f *received) *peer {
 		})
 		return nil
 	}
-	p.sent = max(p.sent, f.sent)
+	if f.sent >= p.sent {
+		p.sent, p.key = f.sent, f.key
+	}
 
 	x := p.path(link)
 	changed := x.src != f.src

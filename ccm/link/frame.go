@@ -76,6 +76,7 @@ type frame struct {
 	from        string
 	to          string
 	payload     []byte // of the receive buffer, until copied
+	key         Key    // that a received frame was made with
 }
 
 const fixedHeader = 49
@@ -175,11 +176,6 @@ func (f *frame) decode(b []byte, a *authenticator, known names) error {
 	if binary.BigEndian.Uint32(b[6:]) != a.cluster {
 		return errCluster
 	}
-	id := int(b[4])
-	key, ok := a.keys.ByID[id]
-	if !ok || key.Method.number() != b[5] {
-		return errKey
-	}
 	f.life = binary.BigEndian.Uint64(b[10:])
 	f.incarnation = binary.BigEndian.Uint64(b[18:])
 	f.sent = binary.BigEndian.Uint64(b[26:])
@@ -188,17 +184,34 @@ func (f *frame) decode(b []byte, a *authenticator, known names) error {
 	f.seq = binary.BigEndian.Uint64(b[40:])
 	f.from = known.intern(b[50 : 50+nFrom])
 	f.to = known.intern(b[51+nFrom : head])
-	if key.Method == AESGCM {
+	// The number is only a hint: a node that was set up after a rotation has the same key under another one.
+	named, err := int(b[4]), errKey
+	if a.has(named, b[5]) {
+		if err = f.verify(b, head, a, named); err == nil {
+			return nil
+		}
+	}
+	for id := range len(a.macs) {
+		if id != named && a.has(id, b[5]) && f.verify(b, head, a, id) == nil {
+			return nil
+		}
+	}
+	return err
+}
+
+// verify checks the code with one key, and sets the payload. If it fails, b is unchanged.
+func (f *frame) verify(b []byte, head int, a *authenticator, id int) error {
+	if f.key = a.keys.ByID[id]; f.key.Method == AESGCM {
 		var nonce [12]byte
 		f.nonce(&nonce)
 		k := sealKey{id, f.life, f.from}
 		c := a.aead(k)
-		p, err := c.Open(b[head:head], nonce[:], b[head:], b[:head])
+		p, err := c.Open(a.plain[:0], nonce[:], b[head:], b[:head])
 		if err != nil {
 			return errMAC
 		}
 		a.keep(k, c)
-		f.payload = p
+		a.plain, f.payload = p, append(b[head:head], p...)
 		return nil
 	}
 	end := len(b) - a.macs[id].Size()

@@ -123,6 +123,21 @@ func TestFrameCauses(t *testing.T) {
 	}
 }
 
+func TestKeyUnderAnotherNumber(t *testing.T) {
+	cluster := clusterHash("linux-ha", "")
+	for _, method := range []Method{SHA256, AESGCM} {
+		key, other := Key{method, []byte("the new key")}, Key{method, []byte("the old key")}
+		f := testFrame()
+		sent := f.encode(nil, newAuthenticator(&Keys{2, map[int]Key{2: key}}, cluster))
+		for _, keys := range []map[int]Key{{1: key}, {2: other, 3: other, 15: key}} {
+			var got frame
+			if err := got.decode(append([]byte{}, sent...), newAuthenticator(&Keys{ByID: keys}, cluster), nil); err != nil || string(got.payload) != string(f.payload) || got.key.Digest() != key.Digest() {
+				t.Errorf("%s, %d keys: %v, %q", method, len(keys), err, got.payload)
+			}
+		}
+	}
+}
+
 func TestKeysValidate(t *testing.T) {
 	for _, c := range []struct {
 		want string

@@ -43,11 +43,27 @@ type Key struct {
 	Secret []byte
 }
 
+// Digest identifies the key, whatever its number. It tells no more of it than a signed frame does.
+func (k Key) Digest() string {
+	h := hmac.New(sha256.New, k.Secret)
+	h.Write([]byte("quorate key\x00" + k.Method))
+	return fmt.Sprintf("%x", h.Sum(nil))
+}
+
 // Keys is the content of authkeys: Sign is the number of the key that signs what
 // this node sends; every key of ByID (numbers 0 to 15) is accepted on input.
 type Keys struct {
 	Sign int
 	ByID map[int]Key
+}
+
+// Digests returns the sorted digests of the keys.
+func (k Keys) Digests() (all []string) {
+	for _, key := range k.ByID {
+		all = append(all, key.Digest())
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
 }
 
 // Validate returns one sentence on the first thing that makes the keys unusable.
@@ -92,6 +108,7 @@ type authenticator struct {
 	macs    [16]hash.Hash
 	aeads   map[sealKey]cipher.AEAD
 	sum     []byte
+	plain   []byte
 }
 
 const maxAEADs = 256
@@ -111,6 +128,12 @@ func newAuthenticator(keys *Keys, cluster uint32) *authenticator {
 		}
 	}
 	return a
+}
+
+// has reports whether there is a key with this number and the method of that number.
+func (a *authenticator) has(id int, method byte) bool {
+	key, ok := a.keys.ByID[id]
+	return ok && key.Method.number() == method
 }
 
 // mac appends the code of data with key id to dst.

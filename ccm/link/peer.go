@@ -24,6 +24,7 @@ type peer struct {
 	sent     uint64
 	lastBeat int64
 	paths    []*path // in the order of the media
+	key      Key     // of its newest frame
 
 	// pinned and deadtime are what Pin said, 0 before; rival is the newest heartbeat of
 	// another incarnation.

@@ -267,6 +267,21 @@ func (t *Transport) Close() error {
 // cluster, key, mac, replay, stale, unknown-node, own-name, kernel (its queue was full), overrun.
 func (t *Transport) Drops() map[string]uint64 { return t.sink.drops.counts() }
 
+// PeerKeys returns the digest of the key with which each node that was heard has sent last.
+func (t *Transport) PeerKeys() (map[string]string, error) {
+	digests := map[string]string{}
+	if err := t.ask(func() {
+		for name, p := range t.peers {
+			if p.key.Method != "" {
+				digests[name] = p.key.Digest()
+			}
+		}
+	}); err != nil {
+		return nil, err
+	}
+	return digests, nil
+}
+
 // SetKeys replaces the keys while running. Add the new key on all nodes first,
 // then change which one signs, then remove the old one.
 func (t *Transport) SetKeys(k Keys) error {

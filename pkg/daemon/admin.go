@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 
@@ -18,17 +17,14 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/client/adminapi"
-	"github.com/quorate/quorate/pkg/config/hacf"
 	"github.com/quorate/quorate/pkg/daemon/apiserver"
-	"github.com/quorate/quorate/pkg/sys/atomicfile"
-	"github.com/quorate/quorate/pkg/sys/bounded"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // verbAdmin is both a verb of clients and a question between daemons.
 const verbAdmin = adminapi.Verb
 
-// adminFiles serialises changes of ha.cf and of the secrets. They are made outside
+// adminFiles serialises changes of the secrets. They are made outside
 // the owner goroutine, which must not wait for a disk.
 var adminFiles sync.Mutex
 
@@ -45,6 +41,11 @@ func (d *Daemon) serveAdmin(ctx context.Context, who apiserver.Caller, req *clie
 		return adminAnswer(d.copyHistory())
 	case adminapi.SetSecrets:
 		return adminAnswer(nil, d.setSecrets(ctx, who, r.Secrets))
+	case adminapi.AddKey:
+		return adminAnswer(nil, d.files.AddKey(r.Key))
+	case adminapi.SyncFiles:
+		report, err := d.files.Ask(ctx, cmp.Or(req.Node, d.opts.Self), r.Sync)
+		return adminAnswer(&adminapi.Reply{Report: report}, err)
 	}
 	return d.askAdmin(ctx, req.Node, &r)
 }
@@ -65,7 +66,7 @@ func (d *Daemon) askAdmin(ctx context.Context, node string, r *adminapi.Request)
 }
 
 // adminAsked answers askAdmin; reply is called on the owner goroutine.
-func (d *Daemon) adminAsked(from, body string, reply func(*client.Response)) {
+func (d *Daemon) adminAsked(body string, reply func(*client.Response)) {
 	var r adminapi.Request
 	if json.Unmarshal([]byte(body), &r) != nil {
 		r.Action = ""
@@ -74,14 +75,10 @@ func (d *Daemon) adminAsked(from, body string, reply func(*client.Response)) {
 	switch r.Action {
 	case adminapi.Inspect:
 		go func() { later(adminAnswer(d.describeNode(), nil)) }()
-	case adminapi.Restart:
-		d.serveRestart(func(code int, text string) { go later(&client.Response{Code: code, Error: text}) })
 	case adminapi.Describe:
 		go func() {
-			later(adminAnswer(&adminapi.Reply{Host: adminapi.ThisHost(d.opts.Self, string(d.reloader.hacf))}, nil))
+			later(adminAnswer(&adminapi.Reply{Host: adminapi.ThisHost(d.opts.Self, string(d.reloader.hacf)), Syncs: true}, nil))
 		}()
-	case adminapi.EditHACF, adminapi.SetTimers:
-		go func() { later(adminAnswer(d.editHACF(from, &r))) }()
 	case adminapi.TestAlert:
 		go func() { later(adminAnswer(nil, d.observer.alerts.test(r.Alert))) }()
 	case adminapi.SurveyPostgres, adminapi.TakePostgres:
@@ -149,64 +146,4 @@ func (d *Daemon) copyHistory() (*adminapi.Reply, error) {
 	var b bytes.Buffer
 	_, err := d.memory.store.WriteTo(&b)
 	return &adminapi.Reply{History: b.Bytes()}, err
-}
-
-// editHACF writes voters and addresses, or timers, into this node's ha.cf, unless the daemon
-// would refuse the result. The text before is kept as ha.cf.previous.
-func (d *Daemon) editHACF(from string, r *adminapi.Request) (*adminapi.Reply, error) {
-	adminFiles.Lock()
-	defer adminFiles.Unlock()
-	path, err := filepath.EvalSymlinks(filepath.Join(d.opts.ConfigDir, "ha.cf"))
-	if err != nil {
-		return nil, err
-	}
-	unlock, err := atomicfile.Lock(path)
-	if err != nil {
-		return nil, err
-	}
-	defer unlock()
-	fi, err := os.Stat(path)
-	if err != nil {
-		return nil, err
-	}
-	old, err := bounded.ReadFile(path, bounded.Config)
-	if err != nil {
-		return nil, err
-	}
-	what, text, err := d.editedHACF(string(old), r)
-	if err != nil {
-		return nil, err
-	}
-	draft := path + ".new"
-	if err := os.WriteFile(draft, []byte(text), 0o600); err != nil {
-		return nil, err
-	}
-	defer os.Remove(draft)
-	conf, _, err := hacf.Load(draft, d.opts.Self, hacf.Options{Haresources: filepath.Join(d.opts.ConfigDir, "haresources")})
-	if err != nil {
-		return nil, exitcode.Errorf(exitcode.Config, "%s", strings.ReplaceAll(err.Error(), draft, path))
-	}
-	if _, err := adminapi.Timing(conf); err != nil {
-		return nil, exitcode.Errorf(exitcode.Config, "%s: %w", path, err)
-	}
-	running := d.info.conf
-	reply := &adminapi.Reply{Stale: !slices.Equal(adminapi.Addresses(conf), adminapi.Addresses(running)) || r.Voters != nil && conf.Digest() != running.Digest()}
-	if r.DryRun || text == string(old) {
-		return reply, nil
-	}
-	d.log.Info(fmt.Sprintf("updating the %s in %s, as root on %s asks", what, path, from))
-	return reply, adminapi.Replace(path, old, text, fi.Mode().Perm())
-}
-
-// editedHACF returns what a request changes, and the text with that change.
-func (d *Daemon) editedHACF(old string, r *adminapi.Request) (what, text string, err error) {
-	if r.Action == adminapi.EditHACF {
-		text, err = adminapi.Rewrite(old, r.Voters, r.Addresses)
-		return "nodes and links", text, err
-	}
-	// The restart that follows would also load an edit that was in no plan.
-	if text = adminapi.WithTimers(old, r.Timers); !adminapi.SameDirectives(text, adminapi.WithTimers(string(d.reloader.hacf), r.Timers)) {
-		err = exitcode.Errorf(exitcode.Config, "ha.cf was edited after the daemon had read it; run quorate reload there, or undo the edit")
-	}
-	return "timers", text, err
 }

@@ -1,10 +1,13 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
+	"os"
 	"path/filepath"
+	"syscall"
 	"time"
 	"uuid"
 
@@ -16,6 +19,7 @@ import (
 	"github.com/quorate/quorate/pkg/config/hacf"
 	"github.com/quorate/quorate/pkg/node/nodecore"
 	"github.com/quorate/quorate/pkg/sys/paths"
+	"github.com/quorate/quorate/pkg/sys/realtime"
 	"github.com/quorate/quorate/pkg/sys/version"
 )
 
@@ -70,11 +74,29 @@ func runArbiter(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 			}
 		}()
 	}
+	restart := make(chan struct{})
+	o.NoWatchdog = true
+	reloader := newReloader(o, s, log)
+	reloader.peers, reloader.electorate = node.Peers, node.Electorate
+	files, err := keepFiles(reloader, node, func() bool { return true }, func(ctx context.Context) error {
+		if err := checkNewProgram(ctx); err != nil {
+			return err
+		}
+		close(restart)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	go files.Run(life)
 	for {
 		select {
 		case msg := <-node.Receive():
+			files.Receive(msg)
 			arbiterHost{node}.answer(msg)
 			continue
+		case <-restart:
+			return restartArbiter(o, node)
 		case <-node.Done():
 			return fmt.Errorf("the membership layer of this arbiter has stopped: %w", node.Err())
 		case <-ctx.Done():
@@ -93,6 +115,16 @@ func runArbiter(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	}
 	log.Info("Arbiter " + o.Self + " shutdown complete.")
 	return nil
+}
+
+// restartArbiter replaces this program by itself, without leaving the cluster. It returns only if that fails.
+func restartArbiter(o Options, node *ccm.Node) error {
+	self, err := installedProgram()
+	if err := cmp.Or(err, node.Close()); err != nil {
+		return err
+	}
+	o.outlets.flush(20 * time.Millisecond)
+	return realtime.Unprotected(func() error { return syscall.Exec(self, os.Args, os.Environ()) })
 }
 
 // arbiterHost implements [nodecore.ArbiterHost].
@@ -142,9 +174,9 @@ func NewArbiterCommand(env *cli.Env) *cobra.Command {
 a partition can have a majority, so the other side stops its resources even
 without fencing. It votes, keeps a copy of the configuration, and runs nothing.
 
-Run it on a third machine with the nodes' ha.cf and authkeys: the line
-"arbiter NAME" stands in ha.cf of all three (or hb_addnode --arbiter NAME adds
-it while the cluster runs), and the links must reach it. Its log goes to
+Add it to the cluster file or with quorate node add --arbiter, and give it the
+nodes' ha.cf and authkeys with quorate init --file or quorate join. Later changes
+of them reach it as they reach a node. Its log goes to
 standard error.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -153,7 +153,7 @@ func (d *Daemon) expireAsks(now time.Time) {
 // answerTo answers a node's question, at once or later.
 func (d *Daemon) answerTo(from, what, name string, reply func(*client.Response)) {
 	if what == verbAdmin {
-		d.adminAsked(from, name, reply)
+		d.adminAsked(name, reply)
 		return
 	}
 	if what == askReport {

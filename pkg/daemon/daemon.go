@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/alert/cibalert"
 	"github.com/quorate/quorate/pkg/daemon/apiserver"
+	"github.com/quorate/quorate/pkg/daemon/filesync"
 	"github.com/quorate/quorate/pkg/daemon/guard"
 	"github.com/quorate/quorate/pkg/daemon/neighbour"
 	"github.com/quorate/quorate/pkg/daemon/netwatch"
@@ -21,7 +22,7 @@ import (
 	"github.com/quorate/quorate/pkg/node/nodecore"
 )
 
-// Tags of the messages between daemons: the first byte. The node core has c, e and f.
+// Tags of the messages between daemons: the first byte. The node core has c, e and f, and filesync has k.
 const (
 	tagAsk   = 'q'
 	tagV1    = 'v'
@@ -55,6 +56,7 @@ type Daemon struct {
 	file       *cibFile
 	inputs     *peinput.Recorder // nil when ha.cf says record_pengine_inputs off
 	reloader   *reloader
+	files      *filesync.Keeper
 	checks     configChecks
 	forced     forced
 	heap       heapPacer

@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/daemon/filesync"
 	"github.com/quorate/quorate/pkg/daemon/peinput"
 	"github.com/quorate/quorate/pkg/node/controller"
 )
@@ -275,6 +276,8 @@ func (d *Daemon) message(ctx context.Context, msg ccm.Message) {
 		if err := d.asked(msg.From, msg.Payload[1:]); err != nil {
 			d.log.Warn(err.Error())
 		}
+	case filesync.Tag:
+		d.files.Receive(msg)
 	case tagV1:
 		d.v1.message(msg.From, msg.Payload[1:])
 	default:

@@ -55,7 +55,7 @@ func (d *Daemon) findings(s *client.Status) (out finding.List) {
 			out.Report(finding.NotCounted, e.Name, e.Why)
 		}
 	}
-	out = append(out, d.foreignConfigs(s.Peers)...)
+	out = slices.Concat(out, d.foreignConfigs(s.Peers), d.files.Findings())
 	if text := d.electorate.Disk().Sentence(); text != "" {
 		out.Add(finding.DiskFull, s.Node, text)
 	}

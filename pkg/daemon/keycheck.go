@@ -27,12 +27,15 @@ type keyDigests struct {
 
 func digestKeys(keys *link.Keys) keyDigests {
 	out := keyDigests{Sign: keys.Sign}
-	for id, key := range keys.ByID {
+	digest := func(id int, key link.Key) string {
 		h := hmac.New(sha256.New, key.Secret)
 		fmt.Fprintf(h, "quorate key check\x00%d %s", id, key.Method)
-		digest := fmt.Sprintf("%x", h.Sum(nil))
-		if out.Accepts = append(out.Accepts, digest); id == keys.Sign {
-			out.Signs = digest
+		return fmt.Sprintf("%x", h.Sum(nil))
+	}
+	out.Signs = digest(keys.Sign, keys.ByID[keys.Sign])
+	for _, key := range keys.ByID {
+		for id := range 16 { // under any number, whereas 0.3.0 takes a key under its own only
+			out.Accepts = append(out.Accepts, digest(id, key))
 		}
 	}
 	return out

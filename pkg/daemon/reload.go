@@ -13,6 +13,7 @@ import (
 	"syscall"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/ccm/link"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/config/authkeys"
@@ -37,8 +38,9 @@ type reloader struct {
 	asked chan func(text string, restarts bool, err error)
 	// restart restarts the daemon in place, with a changed ha.cf.
 	restart func()
-	// peers are the nodes as the membership layer sees them.
-	peers func() []ccm.PeerStatus
+	// peers and electorate are the nodes as the membership layer sees them.
+	peers      func() []ccm.PeerStatus
+	electorate func() []agree.Elector
 	// active lists the resources on this node; it is nil on an arbiter.
 	active func() []string
 	// losesVote reports whether this node would no longer count with a file.

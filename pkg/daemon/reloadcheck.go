@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/ccm/link"
 	"github.com/quorate/quorate/pkg/config/configcheck"
 	"github.com/quorate/quorate/pkg/config/diag"
@@ -27,7 +28,7 @@ func (r *reloader) admit(conf *hacf.Config, plan *v1.Plan) error {
 	if _, err := quorumPlugins(conf); err != nil {
 		return err
 	}
-	ds := isolating(r.conf, conf, slices.DeleteFunc(r.links().Peers(), r.removed))
+	ds := isolating(r.conf, conf, slices.DeleteFunc(r.links().Peers(), r.hasNoVote))
 	if r.losesVote != nil && r.losesVote(conf) {
 		ds = append(ds, diag.New(conf.File, lineOf(conf.File, "node"), diag.Error, "change the voters first, with quorate node add, quorate node remove or hb_addnode --weight",
 			"the cluster has not agreed on these node, arbiter and weight lines, so this node would lose its vote"))
@@ -91,6 +92,11 @@ func runs(p ccm.PeerStatus, conf *hacf.Config) bool {
 // but the membership layer no longer lists it.
 func (r *reloader) removed(p ccm.PeerStatus) bool {
 	return r.peers != nil && !slices.ContainsFunc(r.peers(), func(q ccm.PeerStatus) bool { return q.Name == p.Name })
+}
+
+// hasNoVote reports whether a peer was removed, or is heard and has not been added.
+func (r *reloader) hasNoVote(p ccm.PeerStatus) bool {
+	return r.removed(p) || slices.ContainsFunc(r.electorate(), func(e agree.Elector) bool { return e.Name == p.Name && e.Votes == 0 && !e.Counts })
 }
 
 // planFindings returns the mistakes in haresources; the plan is nil with "crm yes".

@@ -275,12 +275,15 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 		Controller: controller.Config{Self: o.Self, UUID: s.uuid, TransitionerID: uuid.New().String(), Version: version.Version, Stack: stackName, Candidate: text}},
 		rep, &coreHost{Daemon: d, LRM: resources, layer: node, life: life})
 	d.machine, d.edits = d.node.Controller, d.node.Edits
-	d.reloader.peers, d.reloader.active = d.cluster.Peers, d.lrm.Active
+	d.reloader.peers, d.reloader.electorate, d.reloader.active = node.Peers, node.Electorate, d.lrm.Active
 	d.reloader.losesVote = func(conf *hacf.Config) bool { return node.WouldLoseVote(listedVoters(conf)) }
 	d.reloader.membersAccept = d.membersAccept
 	d.reloader.restart = func() { d.restartLogged(life, func() {}) }
 	d.reloader.setPlan = func(p *v1.Plan) { d.call(func() { d.v1.replan(p) }) }
 	go d.reloader.run(life, hup)
+	if d.files, err = keepFiles(d.reloader, node, d.atRest, func(ctx context.Context) error { return d.restart(ctx, func() {}) }); err != nil {
+		return err
+	}
 	d.v1 = newV1(d, plan, haresources)
 	if d.v1 != nil {
 		defer d.v1.harc.close()
@@ -304,6 +307,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	api.Start(life, apiNode{d})
 	api.Configure(rep.Root())
 	go d.shareSecrets(life)
+	go d.files.Run(life)
 	stopClients := d.startClients(life)
 	ready()
 	d.run(ctx, life)

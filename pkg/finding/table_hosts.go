@@ -21,6 +21,10 @@ var (
 		args: "file how", subject: "file", text: "$file differs between nodes: $how", remedy: "copy the right version to every node"})
 	HaCfEdited = hosts.declare(Kind{code: "not-reloaded", level: Warning, meaning: "ha.cf has changed since the daemon started",
 		args: "node edits", subject: "node", text: "ha.cf on $node has changed since its daemon started: $edits", remedy: "run quorate restart there, or undo the change"})
+	ChangeFails = hosts.declare(Kind{code: "change-fails", level: Warning, meaning: "a node cannot take the [change of ha.cf or of the key](operations.md#how-changes-reach-the-nodes) that the others have",
+		args: "node error", subject: "node", object: "node", text: "$node cannot take a change of ha.cf or authkeys: $error", remedy: "remove the cause; the node keeps trying"})
+	OldKeyAccepted = hosts.declare(Kind{code: "old-key", level: Warning, meaning: "a [rotation of the key](operations.md#rotate-the-cluster-key) waits for a node",
+		args: "node", subject: "node", object: "node", text: "the old key is still accepted, because its rotation waits for $node", remedy: "start $node or, if it is lost, run: quorate key rotate --without $node"})
 	DisabledAtBoot = hosts.declare(Kind{code: "disabled-at-boot", level: Warning, meaning: "only some nodes start Quorate at boot", args: "node other", subject: "node",
 		text: "quorate.service is enabled on $other but not on $node, which would not rejoin after a reboot", remedy: "on $node: systemctl enable quorate"})
 
@@ -40,7 +44,7 @@ var (
 
 	NotEncrypted = hosts.declare(Kind{code: "not-encrypted", level: Warning, meaning: "cluster traffic is not encrypted", args: "file method", subject: "file",
 		text:   "cluster traffic is not encrypted ($file uses $method): passwords in the configuration cross the wire in clear",
-		remedy: `change to an aes-gcm key: see "Rotate the cluster key" in docs/operations.md`})
+		remedy: "change to an aes-gcm key: quorate key rotate"})
 	NotAuthenticated = hosts.declare(Kind{code: "not-authenticated", level: Warning, meaning: "any host on the link can command the cluster", args: "file", subject: "file",
 		text: "$file accepts crc: any host on the link can join or command the cluster", remedy: "remove the crc line once another key is in use"})
 

@@ -30,7 +30,8 @@ func NewApply(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{Use: "apply FILE", Short: "make the cluster what a YAML file describes", Args: cobra.ExactArgs(1),
 		Long: `apply shows how the cluster differs from FILE (- is standard input) and what would
 start, stop or move. It then makes the change and waits for it. If nothing differs,
-it changes nothing. It asks before it removes what the file lacks.
+it changes nothing. It asks before it removes what the file lacks. Changes of
+nodes, ha.cf and the key need root, and reach one node after the other.
 
 Standby, maintenance, temporary moves, stopped resources, drained servers and
 promotion scores stay as they are. quorate export writes a file to start from.`,
@@ -38,6 +39,7 @@ promotion scores stay as they are. quorate export writes a file to start from.`,
 	a, f := &applier{Runner: runner.Runner{Env: env}}, c.Flags()
 	a.Bind(f)
 	f.BoolVarP(&a.yes, "yes", "y", false, "remove what the file lacks without asking")
+	f.StringVar(&a.authkey, "authkey", "", "a `REFERENCE` to the key, file:///PATH or env://NAME, in place of the file's authkey")
 	check := f.Bool("check", false, "only look for mistakes in the file; needs no cluster")
 	asJSON := f.Bool("json", false, "print the result as JSON, and all else on standard error")
 	exitCode := f.Bool("exit-code", false, fmt.Sprintf("with --dry-run, exit with %d if anything differs", exitDiffers))

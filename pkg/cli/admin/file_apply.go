@@ -31,9 +31,11 @@ type applier struct {
 	yes  bool
 	file *clusterfile.File
 	// dir is where relative references to secrets begin.
-	dir    string
-	client *client.Client
-	result result
+	dir string
+	// authkey replaces the reference to the key that the file has.
+	authkey string
+	client  *client.Client
+	result  result
 	// shown: the plan has been printed. prepared: the changes outside the CIB are made.
 	shown, prepared bool
 	// expected is the configuration that the plan was shown for, with the steps since. asked: a person has agreed to that plan.
@@ -109,7 +111,7 @@ func (a *applier) workOut(ctx context.Context) (*work, error) {
 	}
 	w := new(work)
 	if !a.prepared {
-		if w.host, err = planMembership(ctx, a.Env, a.file, live); err != nil {
+		if w.host, err = a.planMembership(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -172,8 +174,10 @@ func (a *applier) step(ctx context.Context) (last bool, err error) {
 		return false, err
 	}
 	if w.Want == w.change.Live && len(w.host.lines)+len(w.secrets) == 0 {
-		a.printKept(w)
-		fmt.Fprintf(a.Env.Stdout, "Nothing to change: the cluster is as %s describes it.\n", a.file.Name)
+		if !a.prepared {
+			a.printKept(w)
+			fmt.Fprintf(a.Env.Stdout, "Nothing to change: the cluster is as %s describes it.\n", a.file.Name)
+		}
 		return true, a.warnOfFailures(w.change.Live)
 	}
 	objections, err := a.review(ctx, w)
@@ -199,6 +203,8 @@ func (a *applier) step(ctx context.Context) (last bool, err error) {
 		return false, err
 	}
 	switch {
+	case len(w.host.lines) > 0: // nodes may have come or gone
+		return false, nil
 	case w.Want == w.change.Live:
 		return true, a.warnOfFailures(w.change.Live)
 	case w.checks != nil:
@@ -215,6 +221,13 @@ func (a *applier) step(ctx context.Context) (last bool, err error) {
 // review prints the plan, once, and returns the objections to the change.
 func (a *applier) review(ctx context.Context, w *work) (objections []string, err error) {
 	assumed := *w.change
+	for _, node := range w.host.stops { // the resources leave it as they do for a standby
+		standby, err := edit.Request{Do: edit.Standby, Node: node}.Change(ctx, assumed.Want, nil, time.Now())
+		if err != nil {
+			return nil, err
+		}
+		assumed = *edit.Replacement("Apply "+a.file.Name, assumed.Live, standby.Want)
+	}
 	if a.checks == nil {
 		assumed.AssumeChecksPass()
 	}
@@ -264,6 +277,8 @@ func (a *applier) review(ctx context.Context, w *work) (objections []string, err
 	return objections, nil
 }
 
+func (w *work) removed() []string { return slices.Concat(w.host.removes, removed(w.change)) }
+
 // removed names the resources, virtual services, alerts and ACL users that a change removes.
 func removed(c *edit.Change) (names []string) {
 	after := lvs.Stored(c.Want)
@@ -301,7 +316,7 @@ func removed(c *edit.Change) (names []string) {
 
 // confirm asks before a removal that has not been agreed to yet, and before a new plan if it has asked for the last.
 func (a *applier) confirm(w *work) (err error) {
-	names := slices.DeleteFunc(removed(w.change), func(name string) bool { return !w.again && slices.Contains(a.agreed, name) })
+	names := slices.DeleteFunc(w.removed(), func(name string) bool { return !w.again && slices.Contains(a.agreed, name) })
 	switch {
 	case a.yes, len(names) == 0 && !(w.again && a.asked):
 	case !cli.CanPrompt(a.Env):
@@ -336,6 +351,12 @@ func (a *applier) prepare(ctx context.Context, w *work) error {
 		}
 		a.client.Close()
 		a.client = again
+		live, err := wholeDocument(ctx, a.client)
+		if err != nil {
+			return err
+		}
+		old := a.expected.First("configuration")
+		a.expected = a.expected.WithReplaced(old, old.WithReplaced(old.First("nodes"), live.Path("configuration", "nodes")))
 	}
 	for _, name := range lacking(w.change.Live, w.Want) {
 		if err := databases(&a.Runner).EnsurePassword(ctx, name); err != nil {

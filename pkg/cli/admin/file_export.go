@@ -53,7 +53,7 @@ func exported(ctx context.Context, env *cli.Env) (root *cib.Element, members clu
 	}
 	defer c.Close()
 	if root, err = wholeDocument(ctx, c); err == nil {
-		members, err = presentMembership(ctx, env, root)
+		members, err = presentMembership(ctx, env)
 	}
 	return root, members, err
 }

@@ -32,7 +32,7 @@ func (a *applier) show(ctx context.Context, w *work, p *edit.Proposal) error {
 	if !a.result.Changed { // else the result keeps the plan of what has been done
 		a.result = result{}
 	}
-	a.shown, a.expected, a.result.Changed, a.result.Removes = true, w.change.Live, a.result.Changed || a.DryRun, removed(w.change)
+	a.shown, a.expected, a.result.Changed, a.result.Removes = true, w.change.Live, a.result.Changed || a.DryRun, w.removed()
 	for _, l := range lines {
 		a.result.Diff = append(a.result.Diff, l.Sign+" "+l.Text)
 		fmt.Fprintln(out, l.Sign, l.Text)

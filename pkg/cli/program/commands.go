@@ -71,6 +71,7 @@ func commands() []entry {
 		{name: "arbiter", group: daemons, new: daemon.NewArbiterCommand},
 		{name: "reload", group: daemons, new: crm.NewReload},
 		{name: "restart", group: daemons, new: crm.NewRestart},
+		{name: "key", group: lifecycle, new: setup.NewKey},
 		{name: "backup", group: lifecycle, new: setup.NewBackup},
 		{name: "restore", group: lifecycle, new: setup.NewRestore},
 		{name: "recover", group: daemons, new: setup.NewRecover},

@@ -60,8 +60,8 @@ heartbeat network; without it NAME is resolved.
 
 With --file, a cluster file gives the nodes, links, timers and key; run it on each node.
 
-init can be repeated. Files that agree stay unchanged; another key, or the files of
-another cluster, are refused. Only timers are updated, and only while no daemon runs.`,
+init can be repeated. On a machine that has been in a cluster, it leaves what the file
+changes to quorate apply. Elsewhere it refuses another key and the files of another cluster.`,
 		Example: `  quorate init --name shop alice bob carol
   quorate init alice=10.0.0.1 bob=10.0.0.2 --arbiter witness=10.0.0.9
   quorate init --file cluster.yaml
@@ -95,7 +95,7 @@ another cluster, are refused. Only timers are updated, and only while no daemon 
 				return errors.Join(err, json.NewEncoder(env.Stdout).Encode(out))
 			}
 			if err == nil && !o.dryRun {
-				o.nextSteps(w, out, file != "")
+				o.nextSteps(w, out)
 			}
 			return err
 		},
@@ -115,7 +115,7 @@ another cluster, are refused. Only timers are updated, and only while no daemon 
 }
 
 // nextSteps says what follows init.
-func (o *options) nextSteps(w *wish, out outcome, fromFile bool) {
+func (o *options) nextSteps(w *wish, out outcome) {
 	switch {
 	case out.Token != "":
 		fmt.Fprintf(o.env.Stdout, "\nRun this on each other node. The token contains the cluster key, so keep it private:\n\n  quorate join %s\n", out.Token)
@@ -129,8 +129,8 @@ func (o *options) nextSteps(w *wish, out outcome, fromFile bool) {
 	if w.Arbiter != nil {
 		fmt.Fprintf(o.env.Stdout, "On %s start this instead: systemctl enable --now quorate-arbiter (without systemd: quorate arbiter).\n", w.Arbiter.Name)
 	}
-	if fromFile {
-		fmt.Fprintln(o.env.Stdout, "When they have formed a cluster, give the file to quorate apply on one node.")
+	if w.fromFile {
+		fmt.Fprintln(o.env.Stdout, "When they have formed a cluster, or if it runs already, give the file to quorate apply on one node.")
 	}
 }
 

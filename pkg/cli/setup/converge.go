@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,11 +17,13 @@ import (
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/client/adminapi"
 	"github.com/quorate/quorate/pkg/config/authkeys"
+	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/config/hacf"
-	"github.com/quorate/quorate/pkg/edit/clusterfile"
+	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/sys/atomicfile"
 	"github.com/quorate/quorate/pkg/sys/bounded"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
+	"github.com/quorate/quorate/pkg/sys/paths"
 )
 
 // outcome is the output of init --json.
@@ -41,8 +44,10 @@ func (o *options) converge(ctx context.Context, w *wish) (out outcome, err error
 	}
 	out.Arbiter = w.Arbiter != nil && strings.EqualFold(w.Arbiter.Name, self)
 	have, err := o.existing()
+	var unmet adminapi.Change
+	var left []string
 	if err == nil {
-		err = o.agrees(ctx, w, self, have)
+		unmet, left, err = o.compare(ctx, w, self, have)
 	}
 	if err != nil {
 		return out, exitcode.Errorf(exitcode.CantCreate, "%w", err)
@@ -58,16 +63,16 @@ func (o *options) converge(ctx context.Context, w *wish) (out outcome, err error
 	if err != nil {
 		return out, err
 	}
-	if have["ha.cf"] != nil {
-		text, err := o.setTimers(w, self, out.Arbiter)
+	if unmet.Timers != nil || unmet.Lines != nil {
+		text, err := o.rewrite(self, unmet)
 		if err != nil {
 			return out, err
 		}
-		if text != "" {
-			out.Changed, p.copied["ha.cf"] = true, []byte(text)
-		}
+		out.Changed, p.copied["ha.cf"] = true, []byte(text)
 	}
-	if !out.Changed {
+	if len(left) > 0 {
+		fmt.Fprintf(o.env.Stderr, "note: this machine is in a cluster, so it is quorate apply that changes:\n  %s\n", strings.Join(left, "\n  "))
+	} else if !out.Changed {
 		fmt.Fprintf(o.env.Stdout, "Unchanged: ha.cf and authkeys in %s agree with %s.\n", o.dir, w.source)
 	} else if len(p.Nodes) == 2 {
 		fmt.Fprintln(o.env.Stderr, pairWarning)
@@ -110,12 +115,29 @@ func (o *options) existing() (map[string][]byte, error) {
 	return have, nil
 }
 
-// agrees refuses files of another cluster, and another key. Timers may differ.
-func (o *options) agrees(ctx context.Context, w *wish, self string, have map[string][]byte) error {
-	confPath, keyPath := filepath.Join(o.dir, "ha.cf"), filepath.Join(o.dir, "authkeys")
-	refuse := func(path string, why error) error {
-		return fmt.Errorf("%w\n%s exists: nothing was written; to start anew move it away, or undo an earlier init with: quorate init --undo", why, path)
+// standing tells whether a daemon or arbiter runs on this machine, and whether one has ever run.
+func (o *options) standing() (runs, ran bool) {
+	if c, err := client.Dial(o.env.RunDir); err == nil {
+		return c.Close() == nil, true
 	}
+	if c, err := net.Dial("unix", health.ArbiterSocket(o.env.RunDir)); err == nil {
+		return c.Close() == nil, true
+	}
+	return false, o.dir == paths.Config && slices.ContainsFunc([]string{paths.State, filepath.Join(paths.State, "arbiter")}, func(dir string) bool {
+		_, err := os.Stat(filepath.Join(dir, "cluster.db"))
+		return err == nil
+	})
+}
+
+// compare returns what init has to change in ha.cf, and the differences that it leaves to apply. A machine that
+// has been in a cluster gets its changes from there: one made here alone could cut it off from the others.
+func (o *options) compare(ctx context.Context, w *wish, self string, have map[string][]byte) (unmet adminapi.Change, left []string, err error) {
+	confPath, keyPath := filepath.Join(o.dir, "ha.cf"), filepath.Join(o.dir, "authkeys")
+	refuse := func(path string, why error) (adminapi.Change, []string, error) {
+		return unmet, nil, fmt.Errorf("%w\n%s exists: nothing was written; to start anew move it away, or undo an earlier init with: quorate init --undo", why, path)
+	}
+	runs, ran := o.standing()
+	member := ran && w.fromFile
 	if text := have["ha.cf"]; text != nil {
 		conf, _, err := hacf.Parse(bytes.NewReader(text), confPath)
 		switch {
@@ -123,23 +145,45 @@ func (o *options) agrees(ctx context.Context, w *wish, self string, have map[str
 		case !conf.CRM.Enabled():
 			err = errors.New("this node is set up for haresources")
 		case w.cluster != "" && w.cluster != conf.Cluster:
-			err = fmt.Errorf("ha.cf calls the cluster %s, and the nodes know each other by that; to rename it for alerts, run: quorate crm_attribute -n cluster-name -v %s", conf.Cluster, w.cluster)
+			err = fmt.Errorf("ha.cf calls the cluster %s, and the nodes know each other by that; to rename it for alerts, run: quorate option set cluster-name=%s", conf.Cluster, w.cluster)
 		case have["authkeys"] == nil && w.authkeys == "":
 			err = fmt.Errorf("%s is missing, and a new key would not be the cluster's; copy it from another node", keyPath)
-		default:
-			err = admin.Differences(o.env, w.Compare(w.source, clusterfile.RunningOf(*adminapi.ThisHost(self, string(text)), admin.Lookup(ctx))))
 		}
 		if err != nil {
 			return refuse(confPath, err)
 		}
+		here := admin.Resolving(ctx).Alone(*adminapi.ThisHost(self, string(text)))
+		wanted, ds := w.Wanted(w.source, here)
+		if err := diag.Refusal(ds); err != nil && !member {
+			return refuse(confPath, err)
+		}
+		var own adminapi.Change
+		if !runs {
+			own.Timers, wanted.Timers = wanted.Timers, nil
+		}
+		if !ran {
+			own.Lines, wanted.Lines = wanted.Lines, nil
+		}
+		unmet, _ = here.Unmet(own)
+		_, lines := here.Unmet(wanted)
+		for _, l := range lines {
+			left = append(left, l.Sign+" "+l.Text)
+		}
+		if len(left) > 0 && !member {
+			return refuse(confPath, fmt.Errorf("ha.cf differs from %s; in a running cluster, quorate apply or quorate node changes that:\n  %s", w.source, strings.Join(left, "\n  ")))
+		}
 	}
 	if have["authkeys"] != nil {
-		if err := hasKey(keyPath, w.authkeys); err != nil {
+		if err := hasKey(keyPath, w.authkeys); errors.Is(err, errOtherKey) && member {
+			left = append(left, "~ authkey (if the cluster has retired this machine's key, delete "+keyPath+" and repeat this)")
+		} else if err != nil {
 			return refuse(keyPath, err)
 		}
 	}
-	return nil
+	return unmet, left, nil
 }
+
+var errOtherKey = errors.New("this node has another key; quorate apply or quorate key rotate changes the key of a running cluster")
 
 // hasKey checks an authkeys, and that it has the key with which wanted sends. During a rotation it has others too.
 func hasKey(path, wanted string) error {
@@ -156,15 +200,13 @@ func hasKey(path, wanted string) error {
 			return nil
 		}
 	}
-	return errors.New("this node has another key; to change the key of a cluster, see \"Rotate the cluster key\" in docs/operations.md")
+	return errOtherKey
 }
 
-// setTimers writes the timers into the ha.cf of a machine that apply does not reach. Under
-// a running daemon it leaves them, because apply changes those one node at a time. It returns
-// the new text, or "".
-func (o *options) setTimers(w *wish, self string, arbiter bool) (changed string, err error) {
+// rewrite changes the ha.cf of a machine where no daemon runs, and returns the new text.
+func (o *options) rewrite(self string, c adminapi.Change) (string, error) {
 	path, err := filepath.EvalSymlinks(filepath.Join(o.dir, "ha.cf"))
-	if err != nil || len(w.Timers) == 0 {
+	if err != nil {
 		return "", err
 	}
 	unlock, err := atomicfile.Lock(path)
@@ -176,27 +218,19 @@ func (o *options) setTimers(w *wish, self string, arbiter bool) (changed string,
 	if err != nil {
 		return "", err
 	}
-	want := w.GivenTimers()
-	other := want.Unlike(adminapi.ThisHost(self, string(old)).Timers())
-	if len(other) == 0 {
-		return "", nil
+	text, err := adminapi.ThisHost(self, "").Rewrite(string(old), c)
+	if err != nil {
+		return "", err
 	}
-	if c, err := client.Dial(o.env.RunDir); err == nil {
-		if c.Close(); !arbiter {
-			fmt.Fprintf(o.env.Stderr, "note: the daemon runs, so it is quorate apply that sets %v\n", other)
-			return "", nil
-		}
-	}
-	text := adminapi.WithTimers(string(old), want)
 	conf, _, err := hacf.Parse(strings.NewReader(text), path)
 	if err == nil {
 		_, err = adminapi.Timing(conf)
 	}
 	if err != nil {
-		return "", exitcode.Errorf(exitcode.Config, "%v does not fit the rest of ha.cf, which stays as it is: %w", other, err)
+		return "", exitcode.Errorf(exitcode.Config, "the change does not fit the rest of ha.cf, which stays as it is: %w", err)
 	}
 	if o.dryRun {
-		fmt.Fprintf(o.env.Stdout, "%s would get %v.\n", path, other)
+		fmt.Fprintf(o.env.Stdout, "%s would get the timers and lines of the file.\n", path)
 		return text, nil
 	}
 	fi, err := os.Stat(path)
@@ -206,6 +240,6 @@ func (o *options) setTimers(w *wish, self string, arbiter bool) (changed string,
 	if err := adminapi.Replace(path, old, text, fi.Mode().Perm()); err != nil {
 		return "", err
 	}
-	fmt.Fprintf(o.env.Stdout, "%s now has %v, for the next start.\n", path, other)
+	fmt.Fprintf(o.env.Stdout, "%s is updated for the next start.\n", path)
 	return text, nil
 }

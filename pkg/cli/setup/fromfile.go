@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/pkg/cli/admin"
+	"github.com/quorate/quorate/pkg/cli/rollout"
 	"github.com/quorate/quorate/pkg/config/authkeys"
 	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/edit/clusterfile"
@@ -22,6 +23,8 @@ type wish struct {
 	clusterfile.Membership
 	// source names the file, or the arguments.
 	source string
+	// fromFile tells that apply can make a cluster what the source says.
+	fromFile bool
 	// cluster is the name for ha.cf, or "" if none is asked for.
 	cluster string
 	// authkeys is the text of that file, or "" if no key is given.
@@ -54,21 +57,16 @@ func (o *options) wishOfFile(ctx context.Context, path, key string) (*wish, erro
 	if err != nil {
 		return nil, err
 	}
-	w := &wish{Membership: f.Membership(), source: f.Name}
+	w := &wish{Membership: f.Membership(), source: f.Name, fromFile: true}
 	if len(w.Nodes) == 0 || len(w.Voters()) < 2 {
 		return nil, w.mistake(f.Line("nodes"), "list them under nodes, as NAME: ADDRESS", errors.New("a cluster has two nodes or more"))
 	}
-	switch {
-	case key != "" && !clusterfile.IsKeyReference(key):
-		return nil, exitcode.Errorf(exitcode.Usage, "--authkey takes a reference, file:///PATH or env://NAME, and never the key")
-	case key != "":
-		if w.authkeys, err = readKey(key, "."); err != nil {
-			return nil, exitcode.Errorf(exitcode.DataErr, "--authkey: %w", err)
-		}
-	case w.Key != "":
-		if w.authkeys, err = readKey(w.Key, filepath.Dir(path)); err != nil {
-			return nil, w.mistake(f.Line("authkey"), "all nodes need the same key; make one with: head -c 32 /dev/urandom | base64", fmt.Errorf("authkey: %w", err))
-		}
+	keys, err := admin.ReadClusterKey(f, key, filepath.Dir(path))
+	if err != nil {
+		return nil, err
+	}
+	if keys != nil {
+		w.authkeys = Marker + "\n" + string(authkeys.Format(*keys))
 	}
 	w.plan = func() (*Plan, error) { return w.filePlan(ctx) }
 	return w, nil
@@ -76,23 +74,6 @@ func (o *options) wishOfFile(ctx context.Context, path, key string) (*wish, erro
 
 func (w *wish) mistake(line int, remedy string, err error) error {
 	return &exitcode.Exit{Code: exitcode.DataErr, Err: diag.Errors{diag.New(w.source, line, diag.Error, remedy, err.Error())}}
-}
-
-// readKey returns the text of authkeys for a reference to one key, or to a whole authkeys.
-func readKey(reference, dir string) (string, error) {
-	text, err := clusterfile.ReadReference(reference, dir)
-	switch {
-	case err != nil:
-		return "", err
-	case strings.Contains(text, "\n"):
-		text += "\n"
-	case strings.ContainsAny(text, " \t\r#"):
-		return "", errors.New("the key is not one word")
-	default:
-		text = (&Plan{Secret: text}).Authkeys()
-	}
-	_, _, err = authkeys.Parse(strings.NewReader(text), reference)
-	return text, err
 }
 
 // filePlan resolves the names, and makes a key if there is none.
@@ -105,7 +86,7 @@ func (w *wish) filePlan(ctx context.Context) (*Plan, error) {
 		}
 		voters[i].Addresses = nil
 		for _, host := range hosts {
-			a, err := resolve(ctx, host)
+			a, err := rollout.Resolve(ctx, host)
 			if err != nil {
 				return nil, w.mistake(n.Line, "", err)
 			}

@@ -42,9 +42,9 @@ func TestInitFromFile(t *testing.T) {
 		"nodes: [c, b, A]":                       "",
 		threeNodes + "authkey: env://OTHER":      "another key",
 		threeNodes + "authkey: env://UNSET":      "c.yaml:3",
-		strings.Replace(file, "c:", "d:", 1):     "quorate node add d=10.0.0.3",
+		strings.Replace(file, "c:", "d:", 1):     "+ nodes: d",
 		strings.Replace(file, "0.3", "0.4", 1):   "10.0.0.4",
-		file + "ha.cf: [cluster other]":          "cluster other",
+		file + "ha.cf: [cluster other]":          "cannot change",
 		"nodes: [a]":                             "two nodes or more",
 		threeNodes + "timers: {keepalive: 20}\n": "does not fit",
 	} {

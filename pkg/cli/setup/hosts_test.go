@@ -10,15 +10,17 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/pkg/cli/rollout"
+
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 func TestInitWithHostNames(t *testing.T) {
 	hosts := map[string]string{"alice": "127.0.1.1 10.0.0.1", "bob-hb": "fd00::2 ::ffff:10.0.0.2", "w": "10.0.0.9", "local": "127.0.1.1", "many": "10.0.0.3 10.1.0.3"}
-	real := lookup
-	t.Cleanup(func() { lookup = real })
-	lookup = func(_ context.Context, _, host string) (out []netip.Addr, err error) {
+	real := rollout.LookupIP
+	t.Cleanup(func() { rollout.LookupIP = real })
+	rollout.LookupIP = func(_ context.Context, _, host string) (out []netip.Addr, err error) {
 		for _, a := range strings.Fields(hosts[host]) {
 			out = append(out, netip.MustParseAddr(a))
 		}

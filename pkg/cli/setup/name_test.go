@@ -21,7 +21,7 @@ func TestInitNamesOnlyANewCluster(t *testing.T) {
 	if code, out, errs := named("shop"); code != 0 || !strings.Contains(out, "Unchanged") {
 		t.Errorf("the same name: %d %s%s", code, out, errs)
 	}
-	if code, _, errs := named("other"); code == 0 || !strings.Contains(errs, "cluster-name -v other") {
+	if code, _, errs := named("other"); code == 0 || !strings.Contains(errs, "option set cluster-name=other") {
 		t.Errorf("another name: %d %s", code, errs)
 	}
 	for node, dir := range map[string]string{"alice": a, "bob": b} {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pkg/cli"
+	"github.com/quorate/quorate/pkg/cli/rollout"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/client/adminapi"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
@@ -19,7 +20,7 @@ import (
 
 // NewRecover returns "quorate recover".
 func NewRecover(env *cli.Env) *cobra.Command {
-	c := &cluster{env: env}
+	c := newCluster(env)
 	var yes, ignoreRejected bool
 	cmd := &cobra.Command{
 		Use:   "recover [GONE-NODE...]",
@@ -45,35 +46,35 @@ If the other nodes are running again but have lost their disks, name none.`,
 }
 
 func (c *cluster) recover(ctx context.Context, gone []string, yes, ignoreRejected bool) error {
-	if err := c.look(ctx); err != nil {
+	if err := c.Look(ctx); err != nil {
 		return err
 	}
-	local, err := c.call(ctx, "", adminapi.Request{Action: adminapi.Inspect})
+	local, err := c.Call(ctx, "", adminapi.Request{Action: adminapi.Inspect})
 	if err != nil {
 		return err
 	}
 	if err := c.mayRecover(ctx, gone, local, ignoreRejected); err != nil {
 		return fmt.Errorf("recovery refused: %w", err)
 	}
-	voters := c.voters()
+	voters := c.Voters()
 	maps.DeleteFunc(voters, func(name string, _ agree.Voter) bool { return slices.Contains(gone, name) })
-	c.say("After recovery the voters are %s, with configuration %s.", voters.Sentence(), local.Version.Configuration())
+	c.Say("After recovery the voters are %s, with configuration %s.", voters.Sentence(), local.Version.Configuration())
 	if len(gone) > 0 {
-		c.say("These must be powered off, or resources will run twice: %s.", strings.Join(gone, ", "))
+		c.Say("These must be powered off, or resources will run twice: %s.", strings.Join(gone, ", "))
 	}
 	if c.dryRun {
-		c.say("Nothing was changed.")
+		c.Say("Nothing was changed.")
 		return nil
 	}
 	if !yes {
-		if err := cli.Confirm(c.env, "Recover?"); err != nil {
+		if err := cli.Confirm(c.Env, "Recover?"); err != nil {
 			return err
 		}
 	}
-	if _, err := c.call(ctx, "", adminapi.Request{Action: adminapi.Recover, Gone: gone}); err != nil {
+	if _, err := c.Call(ctx, "", adminapi.Request{Action: adminapi.Recover, Gone: gone}); err != nil {
 		return fmt.Errorf("recovery refused: %w", err)
 	}
-	if err := c.await(ctx, "quorum", func() bool { return true }); err != nil {
+	if err := c.Await(ctx, "quorum", func() bool { return true }); err != nil {
 		return err
 	}
 	for _, name := range gone {
@@ -81,9 +82,9 @@ func (c *cluster) recover(ctx context.Context, gone []string, yes, ignoreRejecte
 			return fmt.Errorf("quorum is back, but %s is still in the configuration: %w\nTo finish: stonith_admin --confirm %[1]s; quorate node remove %[1]s", name, err)
 		}
 	}
-	c.say("Recovered (%s). Resources are starting; see quorate status.", c.status.View.Reason)
+	c.Say("Recovered (%s). Resources are starting; see quorate status.", c.Status.View.Reason)
 	if len(gone) > 0 {
-		c.say("Add repaired or new machines with: quorate node add NAME=ADDRESS")
+		c.Say("Add repaired or new machines with: quorate node add NAME=ADDRESS")
 	}
 	return nil
 }
@@ -93,13 +94,13 @@ func (c *cluster) recover(ctx context.Context, gone []string, yes, ignoreRejecte
 func (c *cluster) mayRecover(ctx context.Context, gone []string, local *adminapi.Reply, ignoreRejected bool) error {
 	began, rejected, told := time.Now(), c.rejected(), false
 	if err := adminapi.Retry(ctx, func() error {
-		_, err := c.call(ctx, "", adminapi.Request{Action: adminapi.Recover, Gone: gone, DryRun: true})
+		_, err := c.Call(ctx, "", adminapi.Request{Action: adminapi.Recover, Gone: gone, DryRun: true})
 		return err
 	}, func(err error) bool {
 		soon := exitcode.Of(err) == exitcode.TempFail
 		if soon && !told {
 			told = true
-			c.say("Waiting: %v.", err)
+			c.Say("Waiting: %v.", err)
 		}
 		return soon
 	}); err != nil {
@@ -113,14 +114,14 @@ func (c *cluster) mayRecover(ctx context.Context, gone []string, local *adminapi
 			return ctx.Err()
 		}
 	}
-	if err := c.look(ctx); err != nil {
+	if err := c.Look(ctx); err != nil {
 		return err
 	}
 	if c.rejected() > rejected && !ignoreRejected {
 		return exitcode.Errorf(exitcode.Unsafe, "heartbeats with a wrong key, name or version are arriving, so the lost nodes may be running; the log names the sender. If it belongs to another cluster, use --ignore-rejected")
 	}
-	for _, m := range c.status.View.Members {
-		r, err := c.call(ctx, m.Name, adminapi.Request{Action: adminapi.Inspect})
+	for _, m := range c.Status.View.Members {
+		r, err := c.Call(ctx, m.Name, adminapi.Request{Action: adminapi.Inspect})
 		if err != nil {
 			return err
 		}
@@ -135,7 +136,7 @@ func (c *cluster) mayRecover(ctx context.Context, gone []string, local *adminapi
 // rejected counts the frames that a live node with other files would cause.
 func (c *cluster) rejected() (n uint64) {
 	for _, cause := range []string{"version", "cluster", "key", "mac", "stale", "unknown-node"} {
-		n += c.status.Dropped[cause]
+		n += c.Status.Dropped[cause]
 	}
 	return n
 }
@@ -144,16 +145,16 @@ func (c *cluster) rejected() (n uint64) {
 // waits for its fencing, and deletes it from the configuration.
 func (c *cluster) dismiss(ctx context.Context, name string) error {
 	if err := adminapi.Retry(ctx, func() error { // until the new DC is ready
-		root, err := c.document(ctx)
-		if err != nil || nodeEntry(root, name) == nil {
+		root, err := c.Document(ctx)
+		if err != nil || rollout.NodeEntry(root, name) == nil {
 			return err
 		}
-		if _, err := c.do(ctx, client.Request{Verb: client.VerbConfirm, Node: name}); err != nil && exitcode.Of(err) != exitcode.NoSuchObject {
+		if _, err := c.Do(ctx, client.Request{Verb: client.VerbConfirm, Node: name}); err != nil && exitcode.Of(err) != exitcode.NoSuchObject {
 			return err
 		}
 		return nil
 	}, nil); err != nil {
 		return err
 	}
-	return c.deleteEntry(ctx, name, "recover: "+name+" is gone")
+	return c.DeleteEntry(ctx, name, "recover: "+name+" is gone")
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm/agree"
+	"github.com/quorate/quorate/ccm/link"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/auth/secrets"
 	"github.com/quorate/quorate/pkg/client"
@@ -24,12 +25,11 @@ type Action string
 // Actions that any member can be asked for.
 const (
 	Inspect      Action = "inspect"
-	EditHACF     Action = "edit-hacf"
-	Restart      Action = "restart"
 	MergeSecrets Action = "merge-secrets"
 	TestAlert    Action = "test-alert"
 	Describe     Action = "describe"
-	SetTimers    Action = "set-timers"
+	// SyncFiles also reaches arbiters, and nodes that are heard and are no members.
+	SyncFiles Action = "sync-files"
 	// SurveyPostgres without a Survey only shows that a member is not too old for a database.
 	SurveyPostgres Action = "survey-postgres"
 	// TakePostgres makes the cluster the only one to start and stop the server of the Survey's definition.
@@ -42,17 +42,17 @@ const (
 	History Action = "history"
 	// SetSecrets stores the entries, if any, and sends all secrets to all members.
 	SetSecrets Action = "set-secrets"
+	// AddKey adds a key to those that this node accepts, for a [Rotation] to pass on.
+	AddKey Action = "add-key"
 )
 
 // Request is one action with its arguments.
 type Request struct {
 	Action Action `json:"action"`
 	DryRun bool   `json:"dry_run,omitempty"`
-	// Voters and Addresses are for EditHACF; see [Rewrite].
-	Voters    agree.Voters `json:"voters,omitempty"`
-	Addresses []string     `json:"addresses,omitempty"`
-	// Timers is for SetTimers, which writes them into ha.cf for the next restart.
-	Timers Timers `json:"timers,omitempty"`
+	// Sync is for SyncFiles, Key for AddKey.
+	Sync *Sync     `json:"sync,omitempty"`
+	Key  *link.Key `json:"key,omitempty"`
 	// Alert is for TestAlert.
 	Alert string `json:"alert,omitempty"`
 	// Survey is for SurveyPostgres and TakePostgres.
@@ -76,11 +76,11 @@ type Reply struct {
 	Stamp     agree.Ballot  `json:"stamp,omitzero"`
 	Deadtime  time.Duration `json:"deadtime,omitempty"`
 	Ready     bool          `json:"ready,omitempty"`
-	// Stale answers EditHACF: the daemon runs with other voters or links than the
-	// file now has.
-	Stale bool `json:"stale,omitempty"`
-	// Host answers Describe, with the ha.cf that the daemon runs by.
-	Host *Host `json:"host,omitempty"`
+	// Host answers Describe, with the ha.cf that the daemon runs by. Syncs tells that it knows SyncFiles, which 0.3.0 does not.
+	Host  *Host `json:"host,omitempty"`
+	Syncs bool  `json:"syncs,omitempty"`
+	// Report answers SyncFiles.
+	Report *Report `json:"report,omitempty"`
 	// Surveyed answers SurveyPostgres.
 	Surveyed *Surveyed `json:"surveyed,omitempty"`
 	// History is a copy of history.db.

@@ -1,6 +1,7 @@
 package adminapi
 
 import (
+	"cmp"
 	"fmt"
 	"io/fs"
 	"net/netip"
@@ -15,25 +16,36 @@ import (
 	"github.com/quorate/quorate/pkg/sys/atomicfile"
 )
 
-// Rewrite returns an ha.cf that lists exactly these voters (nil leaves them as they
-// are) and, if it uses ucast, sends to these addresses too. Other lines and
-// comments stay. No ucast line is removed: a removed node that returns learns of
-// its removal through it.
-func Rewrite(text string, voters agree.Voters, addresses []string) (string, error) {
-	for _, word := range slices.Concat(voters.Names(), addresses) {
+// Rewrite returns the ha.cf of a machine with a change. Other lines and comments stay, and a second call changes nothing.
+func (h Host) Rewrite(text string, c Change) (string, error) {
+	var links Links
+	if c.Links != nil {
+		links = *c.Links
+	}
+	words := c.Voters.Names()
+	for _, l := range links.Add {
+		words = append(words, l.Iface+l.Address)
+	}
+	for _, word := range words {
 		if word == "" || strings.ContainsFunc(word, func(r rune) bool { return r == '#' || separates(r) || unicode.IsControl(r) }) {
 			return "", fmt.Errorf("%q is not a node name or an address", word)
 		}
 	}
-	text = diag.Decode(text)
-	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
-	if voters != nil {
-		lines = withVoters(lines, voters)
+	lines := diag.Lines(text)
+	if last := len(lines) - 1; lines[last] == "" {
+		lines = lines[:last]
 	}
-	for _, a := range addresses {
-		lines = withAddress(lines, a)
+	if c.Voters != nil {
+		lines = withVoters(lines, c.Voters)
 	}
-	return strings.Join(lines, "\n") + "\n", nil
+	lines = withTimers(lines, c.Timers)
+	if c.Lines != nil {
+		lines = withFurther(lines, c.Lines)
+	}
+	for _, l := range links.Add {
+		lines = h.withLink(lines, l)
+	}
+	return strings.Join(withoutLinks(lines, links.Drop), "\n") + "\n", nil
 }
 
 // Replace gives an ha.cf a new text, and keeps the old one as ha.cf.previous.
@@ -118,32 +130,90 @@ func withVoters(lines []string, voters agree.Voters) (out []string) {
 	return slices.Insert(out, end, added...)
 }
 
-// withAddress adds a ucast line after the one with the most similar address, which
-// gives it that line's interface and UDP port.
-func withAddress(lines []string, address string) []string {
-	ip, _ := netip.ParseAddr(address) // a host name resembles nothing
-	at, best, iface := -1, -1, ""
-	for i, line := range lines {
-		directive, values, _ := split(line)
-		if directive != "ucast" && directive != "ucast6" || len(values) != 2 {
-			continue
-		}
-		other, err := netip.ParseAddr(values[1])
-		if strings.EqualFold(values[1], address) || err == nil && other == ip {
-			return lines
-		}
-		if n := commonBits(ip, other); n >= best {
-			at, best, iface = i, n, values[0]
-		}
+// IsFurther reports whether a line belongs to [Change.Lines].
+func IsFurther(line string) bool {
+	directive, _, _ := split(line)
+	return !slices.Contains([]string{"", "node", "arbiter", "weight", "bcast", "udp", "ucast", "ucast6", "udpport"}, directive) &&
+		!slices.Contains(TimerNames, directive) && !MayHoldSecret(line)
+}
+
+func withFurther(lines, wanted []string) []string {
+	want, have := directives(strings.Join(wanted, "\n")), directives(strings.Join(lines, "\n"))
+	newSpeed := slices.ContainsFunc(want, func(line string) bool { return strings.HasPrefix(line, "baud ") && !slices.Contains(have, line) })
+	lines = slices.DeleteFunc(lines, func(line string) bool {
+		directive, _, _ := split(line) // a speed applies only to the serial lines after it
+		return IsFurther(line) && (!slices.Contains(want, strings.Join(directives(line), "")) || newSpeed && directive == "serial")
+	})
+	have = directives(strings.Join(lines, "\n"))
+	return append(lines, slices.DeleteFunc(want, func(line string) bool { return slices.Contains(have, line) })...)
+}
+
+// UDPLinks returns the links of an ha.cf that udpport applies to.
+func UDPLinks(lines []string) []hacf.Medium {
+	conf, _, _ := hacf.Parse(strings.NewReader(strings.Join(lines, "\n")), "ha.cf")
+	if conf == nil {
+		return nil
 	}
-	if at < 0 {
+	return slices.DeleteFunc(conf.Media, func(m hacf.Medium) bool { return m.Kind != hacf.Ucast && m.Kind != hacf.Bcast })
+}
+
+// LinkLine writes one of [UDPLinks].
+func LinkLine(l hacf.Medium) string {
+	if ip, _ := netip.ParseAddr(l.Address); ip.Is6() {
+		return "ucast6 " + l.Iface + " " + l.Address
+	}
+	return strings.TrimSpace(string(l.Kind) + " " + l.Iface + " " + l.Address)
+}
+
+// Fits reports whether a link is a wanted one, which may leave the interface and the port open.
+func Fits(want, l hacf.Medium) bool {
+	a, err := netip.ParseAddr(want.Address)
+	b, _ := netip.ParseAddr(l.Address)
+	return want.Kind == l.Kind && cmp.Or(want.Iface, l.Iface) == l.Iface && cmp.Or(want.Port, l.Port) == l.Port &&
+		(strings.EqualFold(want.Address, l.Address) || err == nil && a == b)
+}
+
+// withLink adds a link after the one with the most similar address, whose port it gets. Its
+// interface is by default the one on the network of the address, or else that line's.
+func (h Host) withLink(lines []string, want hacf.Medium) []string {
+	have := UDPLinks(lines)
+	if slices.Contains(h.Own, want.Address) || slices.ContainsFunc(have, func(l hacf.Medium) bool { return Fits(want, l) }) {
 		return lines
 	}
-	directive := "ucast"
-	if ip.Is6() {
-		directive = "ucast6"
+	ip, _ := netip.ParseAddr(want.Address) // a host name resembles nothing
+	at, best, iface := len(lines), -1, "eth0"
+	for _, l := range have {
+		other, _ := netip.ParseAddr(l.Address)
+		n := commonBits(ip, other)
+		if cmp.Or(want.Port, l.Port) == l.Port {
+			n += 1000
+		}
+		if n >= best {
+			at, best, iface = l.Line, n, l.Iface
+		}
 	}
-	return slices.Insert(lines, at+1, fmt.Sprintf("%s\t%s %s", directive, iface, address))
+	want.Iface = cmp.Or(want.Iface, h.InterfaceOf(want.Address), iface)
+	if want.Port != 0 && best < 1000 {
+		return append(lines, fmt.Sprint("udpport ", want.Port), LinkLine(want))
+	}
+	return slices.Insert(lines, at, LinkLine(want))
+}
+
+func withoutLinks(lines []string, drop []hacf.Medium) []string {
+	for _, l := range slices.Backward(UDPLinks(lines)) {
+		if !slices.ContainsFunc(drop, func(x hacf.Medium) bool { return Fits(x, l) }) {
+			continue
+		}
+		directive, values, comment := split(lines[l.Line-1])
+		if l.Kind == hacf.Bcast && len(values) > 1 {
+			values = slices.DeleteFunc(values, func(iface string) bool { return iface == l.Iface })
+			comment = strings.TrimSpace(directive + " " + strings.Join(values, " ") + " " + comment)
+		}
+		if lines[l.Line-1] = comment; comment == "" {
+			lines = slices.Delete(lines, l.Line-1, l.Line)
+		}
+	}
+	return lines
 }
 
 func commonBits(a, b netip.Addr) int {

@@ -20,11 +20,13 @@ type Host struct {
 	Withheld []string `json:"withheld,omitempty"`
 	// Own are the addresses of the machine.
 	Own []string `json:"own,omitempty"`
+	// Networks are its interfaces, by the prefixes that they are on.
+	Networks map[netip.Prefix]string `json:"networks,omitempty"`
 }
 
 // ThisHost describes this machine, which has that name and that text of ha.cf.
 func ThisHost(name, text string) *Host {
-	h := &Host{Name: strings.ToLower(name)}
+	h := &Host{Name: strings.ToLower(name), Networks: map[netip.Prefix]string{}}
 	for _, line := range directives(text) {
 		if directive, _, _ := split(line); MayHoldSecret(line) {
 			h.Withheld = append(h.Withheld, directive)
@@ -32,13 +34,28 @@ func ThisHost(name, text string) *Host {
 			h.Lines = append(h.Lines, line)
 		}
 	}
-	own, _ := net.InterfaceAddrs()
-	for _, a := range own {
-		if p, err := netip.ParsePrefix(a.String()); err == nil {
-			h.Own = append(h.Own, p.Addr().String())
+	ifaces, _ := net.Interfaces()
+	for _, iface := range ifaces {
+		own, _ := iface.Addrs()
+		for _, a := range own {
+			if p, err := netip.ParsePrefix(a.String()); err == nil {
+				h.Own, h.Networks[p.Masked()] = append(h.Own, p.Addr().String()), iface.Name
+			}
 		}
 	}
 	return h
+}
+
+// InterfaceOf returns the interface on whose network an address lies, or "".
+func (h Host) InterfaceOf(address string) (name string) {
+	ip, _ := netip.ParseAddr(address)
+	longest := -1
+	for p, iface := range h.Networks {
+		if p.Contains(ip) && p.Bits() > longest {
+			name, longest = iface, p.Bits()
+		}
+	}
+	return name
 }
 
 // Timers returns the timers of the machine.

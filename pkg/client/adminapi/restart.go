@@ -3,8 +3,6 @@ package adminapi
 import (
 	"context"
 	"time"
-
-	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // stepTimeout bounds each wait for the cluster.
@@ -23,33 +21,4 @@ func Retry(ctx context.Context, step func() error, again func(error) bool) error
 		case <-time.After(100 * time.Millisecond):
 		}
 	}
-}
-
-// Caller sends a request to one member.
-type Caller func(context.Context, Request) (*Reply, error)
-
-// RestartMember restarts a member's daemon in place and waits until it has a lease again.
-func RestartMember(ctx context.Context, node string, call Caller) error {
-	var before, now *Reply
-	inspect := func() (err error) {
-		ctx, cancel := context.WithTimeout(ctx, time.Second) // a question to a restarting daemon is lost
-		defer cancel()
-		now, err = call(ctx, Request{Action: Inspect})
-		if err == nil && (!now.Ready || before != nil && now.Started.Equal(before.Started)) {
-			err = exitcode.Errorf(exitcode.Timeout, "%s did not restart and rejoin; see its log", node)
-		}
-		return err
-	}
-	if err := Retry(ctx, inspect, nil); err != nil {
-		return err
-	}
-	before = now
-	waiting, refused := context.WithCancelCause(ctx)
-	defer refused(nil)
-	go func() { // only a refusal is sure to be answered
-		if _, err := call(waiting, Request{Action: Restart}); exitcode.Of(err) == exitcode.Config {
-			refused(err)
-		}
-	}()
-	return Retry(waiting, inspect, nil)
 }

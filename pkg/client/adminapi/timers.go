@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm/agree"
-	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/config/hacf"
 )
 
@@ -56,9 +55,7 @@ func Timing(c *hacf.Config) (agree.Timing, error) {
 	return agree.NewTiming(agree.TimingOptions{Keepalive: c.Keepalive, Deadtime: c.Deadtime, Initdead: c.Initdead, Watchdog: c.Watchdog != ""})
 }
 
-// WithTimers returns an ha.cf that has these timers. Other lines and comments stay.
-func WithTimers(text string, t Timers) string {
-	lines := strings.Split(strings.TrimSuffix(diag.Decode(text), "\n"), "\n")
+func withTimers(lines []string, t Timers) []string {
 	for _, name := range TimerNames {
 		if _, has := t[name]; !has {
 			continue
@@ -73,7 +70,7 @@ func WithTimers(text string, t Timers) string {
 			lines = append(lines, set)
 		}
 	}
-	return strings.Join(lines, "\n") + "\n"
+	return lines
 }
 
 // SameDirectives reports whether two texts of ha.cf differ at most in comments and spacing.

@@ -124,7 +124,7 @@ func fileShape() *shape {
 		{"interface", "the network interface of the heartbeats", aText},
 		{"timers", "the timers of the heartbeats", timers},
 		{"ha.cf", "further lines of ha.cf", someText},
-		{"authkey", "a reference to the cluster's key, for quorate init --file", aText},
+		{"authkey", "a reference to the cluster's key", aText},
 		{"schema", "the schema of the CIB, such as pacemaker-3.9", aText},
 		{"options", "cluster options", &shape{empty: true, each: aText}},
 		{"defaults", "defaults for all resources", &shape{empty: true, keys: []key{{"meta", "meta attributes", pairs}, {"op", "settings of operations, such as timeout", pairs}}}},

@@ -2,6 +2,7 @@ package clusterfile
 
 import (
 	"fmt"
+	"net/netip"
 	"reflect"
 	"slices"
 	"strings"
@@ -71,9 +72,10 @@ func runningPair(text string) Running {
 	for i, name := range []string{"a", "b"} {
 		h := *adminapi.ThisHost(name, text)
 		h.Own = []string{"127.0.0.1", fmt.Sprint("10.0.0.", i+1), fmt.Sprint("10.1.0.", i+1), fmt.Sprint("fd00::", i+1)}
+		h.Networks = map[netip.Prefix]string{netip.MustParsePrefix("10.1.0.0/24"): "eth2"}
 		hosts = append(hosts, h)
 	}
-	r := RunningOf(hosts[0], func(host string) []string { return map[string][]string{"b-hb": {"10.0.0.2"}}[host] })
+	r := Running{Lookup: func(host string) []string { return map[string][]string{"b-hb": {"10.0.0.2"}}[host] }, Resolve: netip.ParseAddr}.Alone(hosts[0])
 	r.Hosts = hosts
 	return r
 }
@@ -110,32 +112,60 @@ func TestExportGivesHACFBack(t *testing.T) {
 		if want, got := effective(meaning(text)), effective(meaning(again...)); !reflect.DeepEqual(want, got) || strings.Contains(string(out.Text), "hunter2") {
 			t.Errorf("%s\nis exported as\n%s\nwant %q\n got %q", text, out.Text, want, got)
 		}
-		if ds := append(f.CheckMembership(), f.Membership().Compare(f.Name, r)...); len(ds) > 0 {
-			t.Errorf("%s\nis exported as\n%s\n%v", text, out.Text, ds)
+		if ds, diff := f.CheckMembership(), difference(f, r); len(ds) > 0 || diff != "" {
+			t.Errorf("%s\nis exported as\n%s\n%v %s", text, out.Text, ds, diff)
 		}
 	}
 }
 
+// difference returns what applying a file would print.
+func difference(f *File, r Running) string {
+	wanted, ds := f.Membership().Wanted(f.Name, r)
+	if err := diag.Refusal(ds); err != nil {
+		return err.Error()
+	}
+	var out []string
+	_, lines := r.Unmet(wanted)
+	for _, l := range lines {
+		out = append(out, l.Sign+" "+l.Text)
+	}
+	return strings.Join(out, "; ")
+}
+
 func TestMembershipDifferences(t *testing.T) {
-	r := runningPair("node a b\narbiter w\ncrm on\nlogfacility daemon\nenv logstyle=brief\nucast eth1 10.0.0.1\nucast eth1 10.0.0.2\nucast eth1 10.0.0.9\nping 10.9.0.1")
-	for file, want := range map[string]string{
-		"nodes: [B, a]": "",
-		"nodes: {a: 10.0.0.1, b: b-hb}\narbiter: w=10.0.0.9\ninterface: eth1\nha.cf: ping 10.9.0.1": "",
-		"nodes: [a, b, c=10.0.0.3]":         "quorate node add c=10.0.0.3)",
-		"nodes: [a]":                        "quorate node remove b)",
-		"arbiter: v=10.0.0.8":               "quorate node add --arbiter v=10.0.0.8)",
-		"nodes: {a: 10.0.0.2, b: 10.0.0.1}": "10.0.0.2 is an address of b",
-		"nodes: {a: 10.0.0.1, b: 10.0.0.7}": `lacks "ucast INTERFACE 10.0.0.7"`,
-		"interface: eth0":                   "no link on eth0",
-		"ha.cf: []":                         `has "ping 10.9.0.1"`,
-		"ha.cf: [ping 10.9.0.1, bcast e]":   `lacks "bcast e"`,
-		"ha.cf: [ping 10.9.0.1, udpport 9]": "udpport 694",
-	} {
-		ds := membershipFile(t, file).Membership().Compare("c.yaml", r)
-		if err := diag.Refusal(ds); want == "" && len(ds) > 0 || want != "" && !strings.Contains(fmt.Sprint(err), want) {
-			t.Errorf("%s\nwant %q: %v", file, want, ds)
+	r := runningPair("node a b\ncrm on\nlogfacility daemon\nenv logstyle=brief\nucast eth1 10.0.0.1\nucast eth1 10.0.0.2\nucast eth1 10.0.0.9\nping 10.9.0.1")
+	check := func(file, want string) {
+		t.Helper()
+		got := difference(membershipFile(t, file), r)
+		if text, refusal := strings.CutPrefix(want, "!"); refusal && !strings.Contains(got, text) || !refusal && got != want {
+			t.Errorf("%s\nwant %s\n got %s", file, want, got)
 		}
 	}
+	for file, want := range map[string]string{
+		"nodes: [B, a]": "",
+		"nodes: {a: 10.0.0.1, b: b-hb}\ninterface: eth1\nha.cf: ping 10.9.0.1": "",
+		"nodes: [a, b, c=10.0.0.3]":             "+ nodes: c; + ha.cf: ucast eth1 10.0.0.3",
+		"nodes: [a]":                            "- nodes: b",
+		"arbiter: w=10.0.0.9":                   "+ arbiter: w",
+		"nodes: [a]\narbiter: b":                "!between node and arbiter",
+		"nodes: {a: 10.0.0.2, b: 10.0.0.1}":     "!10.0.0.2 is an address of b",
+		"nodes: {a: 10.0.0.1, b: 10.0.0.7}":     "!b does not have the address 10.0.0.7",
+		"nodes: {a: 10.0.0.1, b: 10.1.0.2}":     "- ha.cf: ucast eth1 10.0.0.2; + ha.cf: ucast eth2 10.1.0.2 (on a)",
+		"nodes: {a: 10.1.0.1}\ninterface: eth9": "!reaches 10.1.0.1 on eth2",
+		"timers: {deadtime: 30, keepalive: 2}":  "~ timers: keepalive: 1 -> 2",
+		"ha.cf: [metrics :9664]":                "- ha.cf: ping 10.9.0.1; + ha.cf: metrics :9664",
+		"ha.cf: [ping 10.9.0.1, weight a 99]":   "~ nodes: a: 100 -> 99 votes",
+		"ha.cf: [ping 10.9.0.1, cluster x]":     "!which cannot change",
+		"ha.cf: [ping 10.9.0.1, bcast e]":       "- ha.cf: ucast eth1 10.0.0.1; - ha.cf: ucast eth1 10.0.0.2; + ha.cf: bcast e",
+		"ha.cf: [ping 10.9.0.1, udpport 9]":     "- ha.cf: ucast eth1 10.0.0.1; - ha.cf: ucast eth1 10.0.0.2; + ha.cf: ucast eth1 10.0.0.2 on port 9 (on a); + ha.cf: ucast eth1 10.0.0.1 on port 9 (on b)",
+	} {
+		check(file, want)
+	}
+	r.LinesApplied = true
+	check("nodes: [a, b]", "- ha.cf: ping 10.9.0.1")
+	check("timers: {deadtime: 30}", "")
+	r.Hosts = r.Hosts[:1] // b is down, and keeps the links that it has
+	check("ha.cf: [ping 10.9.0.1, bcast e]", "+ ha.cf: bcast e")
 }
 
 // FuzzMembership: what passes the check gives an ha.cf with these nodes and timers, and one line for each line.

@@ -3,15 +3,15 @@ package clusterfile
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pkg/client/adminapi"
 	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/config/hacf"
 )
-
-const byHand = "correct the file, or edit ha.cf and run quorate reload on one node after the other"
 
 // NamesLinks reports whether the file says more about ha.cf than names and timers.
 func (m Membership) NamesLinks() bool {
@@ -20,152 +20,167 @@ func (m Membership) NamesLinks() bool {
 
 func (m Membership) namesLines() bool { return len(m.Directives) > 0 || m.at["ha.cf"] != 0 }
 
-// Compare returns how a cluster differs from what the file with that name says, except for the timers.
-// Machines may differ from each other, so a difference is an error only if no member agrees with the file.
-func (m Membership) Compare(file string, r Running) (ds []diag.Diagnostic) {
+// Wanted returns what the file with that name asks of the ha.cf of a cluster, and why that cannot be done or is not all.
+func (m Membership) Wanted(file string, r Running) (c adminapi.Change, ds []diag.Diagnostic) {
 	p := &problems{file: file}
-	if m.compareVoters(r, p); len(p.list) > 0 {
-		return p.list
+	if r.LinesApplied && !m.namesLines() && m.at["nodes"] != 0 { // the key was deleted with its last line
+		m.at = maps.Clone(m.at)
+		m.at["ha.cf"] = m.at["nodes"]
 	}
-	m.compareOwners(r, p)
-	var differences []diag.Diagnostic
-	agreed := false
+	voters := m.wantedVoters(r, p)
+	if len(m.Voters()) > 0 || m.namesLines() {
+		c.Voters = voters
+	}
+	if len(m.Timers) > 0 {
+		c.Timers = m.GivenTimers()
+	}
+	// A voter that is down keeps its links, and must find its way back through them.
+	absent := strings.Join(slices.DeleteFunc(r.Voters.Names(), func(name string) bool {
+		_, stays := voters[name]
+		return !stays || r.host(name) != nil
+	}), ", ")
+	warn := func(remedy, format string, a ...any) {
+		ds = append(ds, diag.New(file, m.at["nodes"], diag.Warning, remedy, fmt.Sprintf(format, a...)))
+	}
+	if c.Links = m.wantedLinks(r, voters, p); c.Links != nil && len(c.Links.Drop) > 0 && absent != "" {
+		c.Links.Drop = nil
+		warn("apply the file again when all nodes run", "the links that the file lacks stay, because %s may need them", absent)
+	}
+	if m.namesLines() {
+		c.Lines = slices.DeleteFunc(m.HACF(leftOpen), func(line string) bool { return !adminapi.IsFurther(line) })
+	}
 	for _, h := range r.Hosts {
-		own := &problems{file: file}
-		m.compareLines(h, own)
-		ds = append(ds, m.compareLinks(r, h, own)...)
-		agreed = agreed || len(own.list) == 0
-		differences = append(differences, own.list...)
-	}
-	for _, d := range differences {
-		if agreed {
-			d.Severity = diag.Warning
+		switch lost := lacking(furtherOnly(m.HACF(leftOpen)), furtherOnly(h.Lines)); {
+		case !m.namesLines():
+		case meaning(h.Lines...).Cluster != meaning(m.Directives...).Cluster:
+			p.add(m.at["ha.cf"], "write under ha.cf: cluster "+meaning(h.Lines...).Cluster+"; the key name renames it for alerts", "the nodes know each other by the cluster line of ha.cf, which cannot change")
+		case absent != "" && slices.ContainsFunc(lost, isLink):
+			p.add(m.at["ha.cf"], "apply the file when all nodes run", "a link cannot be deleted while %s may need it", absent)
 		}
-		ds = append(ds, d)
 	}
-	ds = append(p.list, ds...)
+	ds = append(slices.Compact(p.list), ds...)
 	diag.Sort(ds)
-	return ds
+	return c, ds
 }
 
-func (m Membership) compareVoters(r Running, p *problems) {
-	compare := func(key, flag string, want []Member, have []string) {
-		if len(want) == 0 {
-			return
-		}
-		for _, n := range want {
-			if name := strings.ToLower(n.Name); !slices.Contains(have, name) {
-				remedy := "quorate node add " + flag + strings.TrimSuffix(name+"="+strings.Join(n.Addresses, ","), "=")
-				if slices.Contains(slices.Concat(r.Nodes, r.Arbiters), name) {
-					remedy = "quorate node remove " + name + ", then " + remedy
-				}
-				p.add(n.Line, "correct the file, or run on a member: "+remedy, "the cluster has no %s %s", strings.TrimSuffix(key, "s"), name)
-			}
-		}
-		for _, name := range have {
-			if !slices.ContainsFunc(want, func(n Member) bool { return strings.EqualFold(n.Name, name) }) {
-				p.add(m.at[key], "add it to the file, or stop it and run on a member: quorate node remove "+name, "the cluster has the %s %s, which the file lacks", strings.TrimSuffix(key, "s"), name)
-			}
-		}
-	}
-	compare("nodes", "", m.Nodes, r.Nodes)
-	arbiters := m.Voters()[len(m.Nodes):]
-	for _, name := range meaning(m.Directives...).Arbiters {
-		arbiters = append(arbiters, Member{Name: name, Line: m.at["ha.cf"]})
-	}
-	compare("arbiter", "--arbiter ", arbiters, r.Arbiters)
+// furtherOnly is [further] without the weights, which belong to the voters.
+func furtherOnly(lines []string) []string {
+	return slices.DeleteFunc(further(lines), isOneOf("weight"))
 }
 
-// compareOwners finds addresses that are given to the wrong node, and those that only their own node would know.
-func (m Membership) compareOwners(r Running, p *problems) {
+// lacking returns the lines of b that a lacks.
+func lacking(a, b []string) []string {
+	return slices.DeleteFunc(slices.Clone(b), func(line string) bool { return slices.Contains(a, line) })
+}
+
+// wantedVoters takes the nodes for a list of all voters. Where the file says nothing, they stay.
+func (m Membership) wantedVoters(r Running, p *problems) agree.Voters {
+	voters, lines := maps.Clone(r.Voters), meaning(m.Directives...)
+	maps.DeleteFunc(voters, func(_ string, v agree.Voter) bool { return len(m.Nodes) > 0 || v.Arbiter && m.Arbiter != nil })
+	members := m.Voters()
+	for _, name := range lines.Arbiters {
+		members = append(members, Member{Name: name, Line: m.at["ha.cf"]})
+	}
+	for i, n := range members {
+		name, arbiter := strings.ToLower(n.Name), i >= len(m.Nodes)
+		v, votes := r.Voters[name]
+		if !votes {
+			v = agree.Voter{Weight: agree.DefaultWeight, Arbiter: arbiter}
+		} else if v.Arbiter != arbiter {
+			p.add(n.Line, "first apply a file without it", "%s cannot change between node and arbiter in one step", name)
+		}
+		voters[name] = v
+	}
+	for name, v := range voters {
+		if weight, given := lines.Weights[name]; given {
+			v.Weight = weight
+		} else if m.namesLines() {
+			v.Weight = agree.DefaultWeight
+		}
+		voters[name] = v
+	}
+	return voters
+}
+
+// wantedLinks returns the links of the file, and those between its voters that it lacks.
+func (m Membership) wantedLinks(r Running, voters agree.Voters, p *problems) *adminapi.Links {
+	var have []hacf.Medium
+	for _, h := range r.Hosts {
+		have = append(have, udpLinks(h.Lines)...)
+	}
+	links, names, port := new(adminapi.Links), m.interfaces(), 0
+	if m.namesLines() {
+		all := udpLinks(append(slices.Clone(m.Directives), "bcast "+anyInterface))
+		port = all[len(all)-1].Port
+	}
+	want := func(line int, l hacf.Medium) {
+		// A line that is there may have a host name for the address, and the other way round.
+		if i := slices.IndexFunc(have, func(x hacf.Medium) bool { return x.Kind == l.Kind && r.same(x.Address, l.Address) }); i >= 0 {
+			l.Address = have[i].Address
+		} else if l.Kind == hacf.Ucast {
+			address, err := r.Resolve(l.Address)
+			if err != nil {
+				p.add(line, "", "%v", err)
+			}
+			l.Address = address.String()
+		}
+		for _, h := range r.Hosts {
+			isNew := !slices.ContainsFunc(have, func(x hacf.Medium) bool { return adminapi.Fits(l, x) })
+			if on := h.InterfaceOf(l.Address); isNew && on != "" && cmp.Or(l.Iface, on) != on {
+				p.add(cmp.Or(m.at["interface"], line), "correct the interface", "%s reaches %s on %s, not on %s", h.Name, l.Address, on, l.Iface)
+				break
+			}
+		}
+		if !slices.Contains(links.Add, l) {
+			links.Add = append(links.Add, l)
+		}
+	}
+	for _, l := range udpLinks(m.Directives) {
+		want(m.at["ha.cf"], l)
+	}
+	addressed := map[string]bool{}
 	for _, n := range m.Voters() {
-		for _, address := range n.Addresses {
-			used := slices.ContainsFunc(r.Hosts, func(h adminapi.Host) bool {
-				return slices.ContainsFunc(udpLinks(h.Lines), func(l hacf.Medium) bool { return l.Kind == hacf.Ucast && r.same(l.Address, address) })
-			})
+		name, addresses := strings.ToLower(n.Name), n.Addresses
+		if _, votes := r.Voters[name]; len(addresses) == 0 && !votes && !m.HasLinks() && slices.ContainsFunc(have, func(l hacf.Medium) bool { return l.Kind == hacf.Ucast }) {
+			addresses = []string{n.Name}
+		}
+		for i, address := range addresses {
+			used := slices.ContainsFunc(have, func(l hacf.Medium) bool { return r.same(l.Address, address) })
 			switch owner := r.owner(address); {
-			case owner == "":
-			case !strings.EqualFold(owner, n.Name):
+			case owner != "" && owner != name:
 				p.add(n.Line, "correct the file", "%s is an address of %s, not of %s", address, owner, n.Name)
-			case !used && len(r.Hosts) > 1:
-				p.add(n.Line, byHand, "no node sends heartbeats to %s", address)
+			case owner == "" && !used && r.host(name) != nil:
+				p.add(n.Line, "correct the file, or give the machine that address first", "%s does not have the address %s", n.Name, address)
 			}
-		}
-	}
-}
-
-func (m Membership) compareLines(h adminapi.Host, p *problems) {
-	if !m.namesLines() {
-		return
-	}
-	want, have := further(m.HACF(leftOpen)), further(h.Lines)
-	for _, line := range want {
-		if !slices.Contains(have, line) {
-			at := m.at["ha.cf"]
-			if i := slices.Index(m.Directives, line); i >= 0 {
-				at = m.directiveLine(i)
+			l := hacf.Medium{Kind: hacf.Ucast, Address: address, Port: port}
+			if len(names) > 0 {
+				l.Iface = names[min(i, len(names)-1)]
 			}
-			p.add(at, byHand, "ha.cf on %s lacks %q", h.Name, line)
+			addressed[name] = true
+			want(n.Line, l)
 		}
 	}
-	for _, line := range have {
-		if !slices.Contains(want, line) {
-			p.add(m.at["ha.cf"], byHand, "ha.cf on %s has %q, which the file lacks", h.Name, line)
-		}
-	}
-}
-
-// compareLinks returns warnings about links to machines that are not known. They are no
-// difference, because the lines of a removed node stay.
-func (m Membership) compareLinks(r Running, h adminapi.Host, p *problems) (strays []diag.Diagnostic) {
-	lines, have := m.lines(leftOpen), udpLinks(h.Lines)
-	want := slices.DeleteFunc(meaning(m.HACF(leftOpen)...).Media, func(l hacf.Medium) bool { return l.Kind != hacf.Ucast && l.Kind != hacf.Bcast })
-	fits := func(w, l hacf.Medium) bool {
-		return w.Kind == l.Kind && (w.Iface == l.Iface || w.Iface == anyInterface) && (w.Port == l.Port || !m.namesLines()) && (w.Kind == hacf.Bcast || r.same(w.Address, l.Address))
-	}
-	shown := func(l hacf.Medium) string {
-		text := fmt.Sprintf("%q", strings.Replace(linkLine(l), anyInterface, "INTERFACE", 1))
-		if l.Port != hacf.DefaultPort {
-			text += fmt.Sprint(" on port ", l.Port)
-		}
-		return text
-	}
-	for _, w := range want {
-		if !slices.ContainsFunc(have, func(l hacf.Medium) bool { return fits(w, l) }) && (w.Kind == hacf.Bcast || r.owner(w.Address) != h.Name) {
-			p.add(lines[w.Line-1].line, byHand, "ha.cf on %s lacks %s", h.Name, shown(w))
-		}
-	}
-	voters := m.Voters()
-	complete := m.HasLinks() || len(m.Nodes) > 0 && !slices.ContainsFunc(voters, func(n Member) bool { return len(n.Addresses) == 0 })
-	port := udpLinks(append(slices.Clone(m.Directives), "bcast "+anyInterface))
 	for _, l := range have {
-		if slices.ContainsFunc(want, func(w hacf.Medium) bool { return fits(w, l) }) {
-			continue
-		}
-		lacking := func(line int) { p.add(line, byHand, "ha.cf on %s has %s, which the file lacks", h.Name, shown(l)) }
-		if l.Kind == hacf.Bcast {
-			if m.namesLines() {
-				lacking(m.at["ha.cf"])
-			}
-			continue
-		}
 		owner := r.owner(l.Address)
-		switch i := slices.IndexFunc(voters, func(n Member) bool { return strings.EqualFold(n.Name, owner) }); {
-		case i >= 0 && (len(voters[i].Addresses) > 0 || complete):
-			lacking(voters[i].Line)
-		case complete:
-			strays = append(strays, diag.New(p.file, cmp.Or(m.at["nodes"], m.at["ha.cf"]), diag.Warning, "if that is a removed node, delete the line once the machine is erased",
-				fmt.Sprintf("ha.cf on %s also has %s", h.Name, shown(l))))
-		case m.Interface != "" && !slices.Contains(m.interfaces(), l.Iface):
-			lacking(m.at["interface"])
-		case m.namesLines() && len(port) > 0 && l.Port != port[len(port)-1].Port:
-			p.add(m.at["ha.cf"], byHand, "ha.cf on %s has udpport %d, and the file %d", h.Name, l.Port, port[len(port)-1].Port)
+		if _, stays := voters[owner]; stays && !addressed[owner] && !m.HasLinks() && m.NamesLinks() { // the file leaves its addresses to the cluster
+			kept := hacf.Medium{Kind: hacf.Ucast, Address: l.Address, Port: port}
+			if len(names) > 0 {
+				kept.Iface = names[max(0, slices.Index(names, l.Iface))]
+			}
+			want(m.at["nodes"], kept)
 		}
 	}
-	for _, name := range m.interfaces() {
-		if !slices.ContainsFunc(meaning(h.Lines...).Media, func(l hacf.Medium) bool { return l.Iface == name }) {
-			p.add(m.at["interface"], byHand, "ha.cf on %s has no link on %s", h.Name, name)
+	if len(links.Add) == 0 && !m.HasLinks() {
+		return nil
+	}
+	for _, l := range have {
+		_, stays := voters[r.owner(l.Address)]
+		governed := l.Kind == hacf.Bcast && m.namesLines() || l.Kind == hacf.Ucast && m.NamesLinks() &&
+			(stays || slices.ContainsFunc(links.Add, func(w hacf.Medium) bool { return r.same(w.Address, l.Address) }))
+		wanted := slices.ContainsFunc(links.Add, func(w hacf.Medium) bool { return adminapi.Fits(w, l) })
+		if governed && !wanted && !slices.Contains(links.Drop, l) {
+			links.Drop = append(links.Drop, l)
 		}
 	}
-	return strays
+	return links
 }

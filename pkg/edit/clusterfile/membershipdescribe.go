@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pkg/client/adminapi"
 	"github.com/quorate/quorate/pkg/config/hacf"
 	"github.com/quorate/quorate/pkg/edit"
@@ -13,18 +14,34 @@ import (
 
 // Running is what is known of the files of a cluster.
 type Running struct {
-	// Nodes and Arbiters are sorted.
-	Nodes, Arbiters []string
-	// Hosts are the members that have told, sorted by name.
+	Voters agree.Voters
+	// Hosts are the voters that have told, nodes first and then by name.
 	Hosts []adminapi.Host
-	// Lookup returns the addresses of a host name.
-	Lookup func(host string) []string
+	// Pending are the parts of earlier changes that each host has yet to take.
+	Pending map[string][]adminapi.Part
+	// LinesApplied tells that the further lines of all hosts come from a cluster file.
+	LinesApplied bool
+	// Lookup returns the addresses of a host name, and Resolve the one to send heartbeats to.
+	Lookup  func(host string) []string
+	Resolve func(host string) (netip.Addr, error)
 }
 
-// RunningOf takes the ha.cf of one machine for that of the cluster.
-func RunningOf(h adminapi.Host, lookup func(string) []string) Running {
-	conf := meaning(h.Lines...)
-	return Running{slices.Sorted(slices.Values(conf.Nodes)), slices.Sorted(slices.Values(conf.Arbiters)), []adminapi.Host{h}, lookup}
+// Alone takes the ha.cf of one machine for that of the cluster.
+func (r Running) Alone(h adminapi.Host) Running {
+	r.Voters, r.Hosts = listedVoters(meaning(h.Lines...)), []adminapi.Host{h}
+	return r
+}
+
+func (r Running) host(name string) *adminapi.Host {
+	if i := slices.IndexFunc(r.Hosts, func(h adminapi.Host) bool { return h.Name == name }); i >= 0 {
+		return &r.Hosts[i]
+	}
+	return nil
+}
+
+// names returns the nodes or the arbiters.
+func (r Running) names(arbiters bool) []string {
+	return slices.DeleteFunc(r.Voters.Names(), func(name string) bool { return r.Voters[name].Arbiter != arbiters })
 }
 
 // same reports whether two addresses or host names mean one address.
@@ -50,21 +67,13 @@ func (r Running) owner(address string) (name string) {
 	return name
 }
 
-// udpLinks returns the links that udpport applies to.
-func udpLinks(lines []string) (out []hacf.Medium) {
-	for _, m := range meaning(lines...).Media {
-		if m.Line = 0; m.Kind == hacf.Ucast || m.Kind == hacf.Bcast {
-			out = append(out, m)
-		}
+// udpLinks is [adminapi.UDPLinks] without the numbers of their lines.
+func udpLinks(lines []string) []hacf.Medium {
+	links := adminapi.UDPLinks(lines)
+	for i := range links {
+		links[i].Line = 0
 	}
-	return out
-}
-
-func linkLine(m hacf.Medium) string {
-	if m.Kind == hacf.Bcast {
-		return "bcast " + m.Iface
-	}
-	return ucastLine(m.Iface, m.Address)
+	return links
 }
 
 // further returns the lines of an ha.cf that no other key of the file stands for, except [udpLinks].
@@ -100,8 +109,12 @@ func further(lines []string) (out []string) {
 
 // Membership describes the cluster. Where its members differ, it is the first of them that counts.
 func (r Running) Membership() (m Membership) {
-	for _, name := range r.Nodes {
+	for _, name := range r.names(false) {
 		m.Nodes = append(m.Nodes, Member{Name: name})
+	}
+	arbiters := r.names(true)
+	if len(arbiters) > 0 {
+		m.Arbiter, arbiters = &Member{Name: arbiters[0]}, arbiters[1:]
 	}
 	if len(r.Hosts) == 0 {
 		return m
@@ -112,12 +125,8 @@ func (r Running) Membership() (m Membership) {
 		m.Timers = append(m.Timers, edit.Pair{Name: name, Value: timers.Text(name)})
 	}
 	m.Directives = further(first.Lines)
-	for i, name := range r.Arbiters {
-		if i == 0 {
-			m.Arbiter = &Member{Name: name}
-		} else {
-			m.Directives = append(m.Directives, "arbiter "+name)
-		}
+	for _, name := range arbiters {
+		m.Directives = append(m.Directives, "arbiter "+name)
 	}
 	links, uniform := r.links()
 	port, last := hacf.DefaultPort, hacf.DefaultPort
@@ -132,7 +141,7 @@ func (r Running) Membership() (m Membership) {
 	rest := r.assign(&m, links, last)
 	for _, l := range rest {
 		usePort(l.Port)
-		m.Directives = append(m.Directives, linkLine(l))
+		m.Directives = append(m.Directives, adminapi.LinkLine(l))
 	}
 	if len(rest) < len(links) {
 		usePort(last)
@@ -181,10 +190,8 @@ func (r Running) assign(m *Membership, links []hacf.Medium, port int) (rest []ha
 			unowned = append(unowned, l)
 		}
 	}
-	// An arbiter or a stopped node cannot be asked; if there is only one, what is left is its.
-	silent := slices.DeleteFunc(slices.Concat(r.Nodes, r.Arbiters), func(name string) bool {
-		return slices.ContainsFunc(r.Hosts, func(h adminapi.Host) bool { return h.Name == name })
-	})
+	// A voter that is down cannot be asked; if there is only one, what is left is its.
+	silent := slices.DeleteFunc(r.Voters.Names(), func(name string) bool { return r.host(name) != nil })
 	if len(silent) == 1 {
 		owned[silent[0]] = unowned
 	}

@@ -3,7 +3,6 @@ package clusterfile
 import (
 	"cmp"
 	"maps"
-	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -90,10 +89,7 @@ func (m Membership) firstTimers() adminapi.Timers {
 }
 
 func ucastLine(iface, address string) string {
-	if a, err := netip.ParseAddr(address); err == nil && a.Is6() {
-		return "ucast6 " + iface + " " + address
-	}
-	return "ucast " + iface + " " + address
+	return adminapi.LinkLine(hacf.Medium{Kind: hacf.Ucast, Iface: iface, Address: address})
 }
 
 // lines returns ha.cf. interfaceOf decides where the file names no interface.

@@ -64,7 +64,7 @@ func (in inspector) authkeys() *link.Keys {
 		in.badFile(err)
 		return nil
 	}
-	in.Files["authkeys"] = fingerprint(fmt.Sprint(*keys))
+	in.Files["authkeys"] = fingerprint(fmt.Sprint(keys.ByID[keys.Sign].Digest(), keys.Digests()))
 	if m := keys.ByID[keys.Sign].Method; m != link.AESGCM {
 		in.Findings.Add(finding.NotEncrypted, "authkeys", string(m))
 	}

@@ -106,5 +106,7 @@ func TestAnsibleRole(t *testing.T) {
 		m.edit("fence:", "timers: {deadtime: 5}\nfence:")
 		m.play("2 1 1")
 		m.play("0 0 0")
+		m.play("2 1 1", "-e", "quorate_key=YW5vdGhlciBrZXkgZm9yIHRoZSBzYW1lIGNsdXN0ZXI")
+		m.play("0 0 0", "-e", "quorate_key=YW5vdGhlciBrZXkgZm9yIHRoZSBzYW1lIGNsdXN0ZXI")
 	}
 }

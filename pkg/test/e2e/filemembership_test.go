@@ -69,7 +69,7 @@ func (c *cluster) sameExport(names ...string) string {
 	return first
 }
 
-// TestMembershipFromFile makes a cluster from a file, and changes its timers under running resources.
+// TestMembershipFromFile makes a cluster from a file, and changes its timers and links under running resources.
 func TestMembershipFromFile(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
@@ -86,22 +86,24 @@ func TestMembershipFromFile(t *testing.T) {
 		t.Errorf("the export is not short:\n%s", out)
 	}
 	change := func(from, to string) string { return strings.Replace(membersFile, from, to, 1) }
-	c.withFile("litsha21", change("litsha23", "litsha24"), "apply", 78, "quorate node add litsha24=192.168.68.203", "quorate node remove litsha23")
-	c.withFile("litsha21", change("68.203", "71.203"), "apply", 78, "c.yaml:4", "no node sends heartbeats to 192.168.71.203")
-	c.withFile("litsha21", membersFile+"ha.cf: [ping 192.168.71.1]\n", "apply", 78, "c.yaml:11", "lacks")
+	c.withFile("litsha21", change("litsha23", "litsha24"), "apply", 78, "c.yaml:4", "192.168.68.203 is an address of litsha23")
+	c.withFile("litsha21", change("68.203", "68.233"), "apply", 78, "c.yaml:4", "litsha23 does not have the address")
+	c.withFile("litsha21", membersFile+"ha.cf: [ping 192.168.71.1]\n", "apply --exit-code --dry-run", 10, "+ ha.cf: ping 192.168.71.1")
 
 	sampler := c.lab.NewSampler(floating, pollEvery/10)
 	defer sampler.Stop()
-	faster := change("500ms, deadtime: 4", "200ms, deadtime: 3") + "options: {batch-limit: 7}\n"
+	// The heartbeats also move to the other network.
+	faster := strings.ReplaceAll(change("500ms, deadtime: 4", "200ms, deadtime: 3"), "168.68.", "168.71.") + "options: {batch-limit: 7}\n"
 	c.withFile("litsha21", faster, "init --json --file", 0, `"changed":false`, "quorate apply")
 	c.withFile("litsha21", faster, "apply --exit-code --dry-run", 10, "deadtime: 4 -> 3")
 	c.ok("litsha23", "sh", "-c", "echo debug 1 >>/etc/ha.d/ha.cf")
 	c.withFile("litsha21", faster, "apply", 78, "litsha23", "was edited")
 	c.ok("litsha23", "sed", "-i", "$d", "/etc/ha.d/ha.cf")
-	c.withFile("litsha21", faster, "apply", 0, "litsha23: the new timers are in force")
+	c.withFile("litsha21", faster, "apply", 0, "litsha23: ha.cf updated and loaded")
 	for _, name := range directors {
 		c.want(name, 0, "3\n", "cl_status", "hbparameter", "-p", "deadtime")
-		c.withFile(name, faster, "init --json --file", 0, `"changed":false`)
+		c.withFile(name, faster, "init --json --file", 0, `"changed":false`, "Unchanged")
+		c.want(name, 1, "", "grep", "eth1", "/etc/ha.d/ha.cf")
 	}
 	c.withFile("litsha23", faster, "apply", 0, "Nothing to change")
 	c.undisturbed(sampler, "litsha21")
@@ -109,15 +111,14 @@ func TestMembershipFromFile(t *testing.T) {
 
 	c.stop("litsha23")
 	c.formed("litsha21", "litsha22")
-	c.withFile("litsha21", membersFile, "apply", 69, "no answer from litsha23")
 	c.withFile("litsha21", faster, "apply", 0, "Nothing to change", "litsha23 is not a member")
 	c.ok("litsha21", "quorate", "node", "remove", "--force", "litsha23")
-	pair := strings.Replace(faster, "  litsha23: 192.168.68.203\n", "", 1)
-	c.withFile("litsha22", pair, "apply", 0, "Nothing to change", "also has")
+	pair := strings.Replace(faster, "  litsha23: 192.168.71.203\n", "", 1)
+	c.withFile("litsha22", pair, "apply", 0, "Nothing to change")
 	c.withFile("litsha22", pair, "init --json --file", 0, `"changed":false`)
 	c.sameExport("litsha21", "litsha22")
-	c.ok("litsha21", "quorate", "node", "add", "litsha24=192.168.68.204")
-	c.withFile("litsha22", strings.Replace(pair, "timers", "  litsha24: 192.168.68.204\ntimers", 1), "init --json --file", 0, `"changed":false`)
+	c.ok("litsha21", "quorate", "node", "add", "litsha24=192.168.71.204")
+	c.withFile("litsha22", strings.Replace(pair, "timers", "  litsha24: 192.168.71.204\ntimers", 1), "init --json --file", 0, `"changed":false`, "Unchanged")
 }
 
 // TestExportOfHandWrittenFiles has nodes that each send to the others only, on two links, and a secret in ha.cf.
@@ -151,7 +152,7 @@ func TestExportOfHandWrittenFiles(t *testing.T) {
 	}
 }
 
-// TestArbiterFromFile: the export names the arbiter, and init gives it the timers that apply cannot.
+// TestArbiterFromFile: the export names the arbiter, and changes of ha.cf and of the key reach it.
 func TestArbiterFromFile(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
@@ -161,7 +162,7 @@ func TestArbiterFromFile(t *testing.T) {
 		c.write(name, "/etc/ha.d/key", ansibleKey, 0o600)
 		c.withFile(name, file, "init --json --file", 0, `"arbiter":`+strconv.FormatBool(name == "litsha23"))
 	}
-	_, err := c.nodes["litsha23"].Start("quorate", "arbiter")
+	arbiter, err := c.nodes["litsha23"].Start("quorate", "arbiter")
 	must(t, err)
 	c.names = directors[:2]
 	c.form()
@@ -171,10 +172,27 @@ func TestArbiterFromFile(t *testing.T) {
 		t.Errorf("export:\n%s", out)
 	}
 	slower := strings.Replace(file, "deadtime: 3", "deadtime: 4", 1)
-	c.withFile("litsha22", slower, "apply", 0, "litsha21: the new timers", "does not change the timers of the arbiter litsha23")
-	c.withFile("litsha23", slower, "init --json --file", 0, `"changed":true`)
+	c.withFile("litsha23", slower, "init --json --file", 0, `"changed":false`, "deadtime: 3 -> 4")
+	c.withFile("litsha22", slower, "apply", 0, "litsha21: ha.cf updated", "litsha23: ha.cf updated")
+	c.withFile("litsha23", slower, "init --json --file", 0, `"changed":false`, "Unchanged")
+	keys := func(name string) string { return c.diskFile(name, "/etc/ha.d/authkeys") }
+	c.ok("litsha21", "quorate", "key", "rotate")
+	if keys("litsha23") != keys("litsha21") || strings.Contains(keys("litsha23"), ansibleKey) {
+		t.Errorf("the arbiter has\n%s\nand a node\n%s", keys("litsha23"), keys("litsha21"))
+	}
 	// The Ansible role learns in this way that an arbiter runs.
 	if r := c.run("litsha23", "quorate", "status"); r.code > 1 {
 		t.Error(r)
+	}
+
+	c.refuses("litsha21", "is running", "quorate", "key", "rotate", "--without", "litsha23")
+	c.daemons["litsha23"] = arbiter
+	c.stop("litsha23")
+	c.becomes("litsha21", 1, "dead\n", "cl_status", "nodestatus", "litsha23")
+	c.expectExit("litsha21", 0, "quorate key rotate 2>&1", "still accepted")
+	waiting := keys("litsha22")
+	c.expectExit("litsha22", 0, "quorate key rotate --without litsha23", "no longer accepted")
+	if _, key, _ := strings.Cut(keys("litsha21"), "\n"); strings.Count(key, "\n") != 1 || !strings.Contains(waiting, key) || strings.Contains(keys("litsha23"), key) {
+		t.Errorf("the rotation began with\n%s\nand has ended with\n%s", waiting, keys("litsha21"))
 	}
 }

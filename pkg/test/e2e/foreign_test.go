@@ -54,7 +54,7 @@ func TestForeignNodes(t *testing.T) {
 		})
 	}
 	stranger("another key", "authkeys", "ca0e", "0000", "a wrong code: another key")
-	stranger("a key of another number", "authkeys", "auth 1\n\n1 ", "auth 2\n2 ", "a key that is not in authkeys")
+	stranger("another key with another number", "authkeys", "auth 1\n\n1 sha1 ca0e", "auth 2\n2 sha1 0000", "a key that is not in authkeys")
 	stranger("another cluster", "ha.cf", "crm yes\n", "crm yes\ncluster other\n", "another cluster")
 
 	c.sub("another protocol version", func(t *testing.T, c *cluster) {

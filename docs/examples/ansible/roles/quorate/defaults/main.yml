@@ -15,7 +15,7 @@ quorate_directory: /etc/ha.d
 # For machines without systemd: a shell command that starts the daemon, or the arbiter, and returns.
 quorate_start_command: ""
 
-# Whether apply may remove the resources, virtual services and alerts that the file lacks.
+# Whether apply may remove the nodes, resources, virtual services and alerts that the file lacks.
 quorate_allow_removal: false
 
 # How many seconds a node may take to get quorum.
