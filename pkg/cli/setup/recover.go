@@ -79,7 +79,7 @@ func (c *cluster) recover(ctx context.Context, gone []string, yes, ignoreRejecte
 	}
 	for _, name := range gone {
 		if err := c.dismiss(ctx, name); err != nil {
-			return fmt.Errorf("quorum is back, but %s is still in the configuration: %w\nTo finish: stonith_admin --confirm %[1]s; quorate node remove %[1]s", name, err)
+			return fmt.Errorf("quorum is back, but %s is still in the configuration: %w\nTo finish: quorate fence confirm %[1]s; quorate node remove %[1]s", name, err)
 		}
 	}
 	c.Say("Recovered (%s). Resources are starting; see quorate status.", c.Status.View.Reason)
