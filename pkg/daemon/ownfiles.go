@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/link"
@@ -36,11 +37,24 @@ func keepFiles(r *reloader, cluster *ccm.Node, settled func() bool, restart func
 		Cluster: cluster, Machine: ownFiles{r, settled, restart}, Log: r.log})
 }
 
-// atRest reports whether this node has a lease, has joined the DC and, if it is the DC, has nothing to do.
-func (d *Daemon) atRest() bool {
-	lease, _ := d.cluster.Lease()
-	state, _ := snapshot(d, d.machine.State)
-	return lease.Valid && (state == controller.Idle || state == controller.NotDC)
+// restPatience bounds the wait for the controller, which a long transition or a stalled join must not prolong for ever.
+const restPatience = 3 * time.Second
+
+// atRest returns a test of whether this node has a lease, has joined the DC and, if it is the DC, has nothing to do.
+func (d *Daemon) atRest() func() bool {
+	var busySince time.Time // belongs to the owner goroutine
+	return func() bool {
+		lease, _ := d.cluster.Lease()
+		rests, _ := snapshot(d, func() bool {
+			if state := d.machine.State(); state == controller.Idle || state == controller.NotDC {
+				busySince = time.Time{}
+			} else if busySince.IsZero() {
+				busySince = time.Now()
+			}
+			return busySince.IsZero() || time.Since(busySince) > restPatience
+		})
+		return lease.Valid && rests
+	}
 }
 
 func (f ownFiles) Settled() bool                        { return f.settled() }

@@ -281,7 +281,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	d.reloader.restart = func() { d.restartLogged(life, func() {}) }
 	d.reloader.setPlan = func(p *v1.Plan) { d.call(func() { d.v1.replan(p) }) }
 	go d.reloader.run(life, hup)
-	if d.files, err = keepFiles(d.reloader, node, d.atRest, func(ctx context.Context) error { return d.restart(ctx, func() {}) }); err != nil {
+	if d.files, err = keepFiles(d.reloader, node, d.atRest(), func(ctx context.Context) error { return d.restart(ctx, func() {}) }); err != nil {
 		return err
 	}
 	d.v1 = newV1(d, plan, haresources)
