@@ -55,8 +55,22 @@ func (c *Cluster) ask(ctx context.Context, voter string, q adminapi.Sync, attemp
 	return r.Report, nil
 }
 
-// Survey asks the running voters about their files. It needs the status, and root.
+// Survey asks the running voters about their files. It needs root.
 func (c *Cluster) Survey(ctx context.Context) error {
+	return adminapi.Retry(ctx, func() error {
+		if err := c.Look(ctx); err != nil {
+			return err
+		}
+		return c.survey(ctx)
+	}, passes)
+}
+
+// passes reports whether an error is that of a member which restarts or has just left.
+func passes(err error) bool {
+	return exitcode.Of(err) == exitcode.Timeout || exitcode.Of(err) == exitcode.NoHost
+}
+
+func (c *Cluster) survey(ctx context.Context) error {
 	c.Reports, c.Hosts, c.outdated = map[string]*adminapi.Report{}, nil, nil
 	local, err := c.Call(ctx, "", adminapi.Request{Action: adminapi.Describe})
 	if err != nil {
@@ -66,11 +80,8 @@ func (c *Cluster) Survey(ctx context.Context) error {
 	var arbiters []adminapi.Host
 	for _, name := range slices.DeleteFunc(voters.Names(), func(name string) bool { return !c.Running(name) }) {
 		if c.Status.View.Has(name) {
-			var r *adminapi.Reply
-			if err := adminapi.Retry(ctx, func() (err error) {
-				r, err = c.Call(ctx, name, adminapi.Request{Action: adminapi.Describe})
-				return err
-			}, func(err error) bool { return exitcode.Of(err) == exitcode.Timeout }); err != nil {
+			r, err := c.Call(ctx, name, adminapi.Request{Action: adminapi.Describe})
+			if err != nil {
 				return fmt.Errorf("ha.cf cannot be read on %w", err)
 			}
 			if !r.Syncs || !local.Syncs {
