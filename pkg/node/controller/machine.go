@@ -263,7 +263,10 @@ func (m *Machine) View(now time.Time, v ccm.View) {
 	} else {
 		m.dc = nil
 		clear(m.strikes)
-		m.follow()
+		// A change of voters repeats the view. The DC may have admitted this node again already, and would not ask twice.
+		if !m.admitted || !old.Quorum || old.DC != v.DC {
+			m.follow()
+		}
 		// The DC has not seen this node leave, as with a full disk, and lacks its results since then.
 		if m.round > 0 && !old.Quorum {
 			m.send(v.DC, &message{Kind: msgRejoin})

@@ -101,3 +101,14 @@ func TestEachJoinIsNewsOnTheDC(t *testing.T) {
 		t.Error("the DC's subscribers do not learn that n2 has joined")
 	}
 }
+
+// After a change of voters a member may see the view again only when the DC has asked it anew.
+func TestMemberStaysAdmittedWhenItsViewIsRepeated(t *testing.T) {
+	w := newWorld(t, "n1", "n2", "n3")
+	w.view("n1", "n2", "n3")
+	m := w.nodes["n2"].m
+	m.View(w.now, m.view)
+	if w.settle(); m.State() != NotDC {
+		t.Errorf("n2 is in %v", m.State())
+	}
+}
