@@ -50,6 +50,22 @@ func (o *observer) serveMetrics(address string) {
 	}
 }
 
+// canServeMetrics tries a new address of the metrics line. If it has the present port, only its host can be tried.
+func canServeMetrics(address, present string) error {
+	if address == "" || address == present {
+		return nil
+	}
+	host, port, _ := net.SplitHostPort(address) // the reader of ha.cf has checked both
+	if _, used, _ := net.SplitHostPort(present); port == used {
+		port = "0"
+	}
+	ln, err := net.Listen("tcp", net.JoinHostPort(host, port))
+	if err != nil {
+		return fmt.Errorf("metrics %s: %w; choose a free port, with an address that every node has or with none", address, err)
+	}
+	return ln.Close()
+}
+
 func (o *observer) sample() (*metrics.Sample, error) {
 	in, report, err := o.assess(o.life)
 	if err != nil {

@@ -143,6 +143,7 @@ func (f ownFiles) draft(path string, c adminapi.Change) (old []byte, text string
 		var plan *v1.Plan
 		if !conf.HasArbiter(f.opts.Self) {
 			plan, err = loadPlan(conf, f.opts.ConfigDir)
+			err = cmp.Or(err, canServeMetrics(conf.Metrics, f.conf.Metrics))
 		}
 		err = cmp.Or(err, f.admit(conf, plan))
 	}
