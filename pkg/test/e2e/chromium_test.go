@@ -176,7 +176,7 @@ func TestConsoleInChromium(t *testing.T) {
 	b.click("#constraints")
 	b.fill(editor, "resource", "mail", "prefer", "litsha23", "after", "vip")
 	b.click(preview)
-	b.confirm("mail-prefers-litsha23")
+	b.confirm("prefer: litsha23")
 	c.owned(mail, "litsha23")
 	const constraint = "#side .constraint:has([value=mail-prefers-litsha23])"
 	b.fill(constraint, "value", "-INFINITY")
