@@ -43,6 +43,7 @@ func TestRewriteLinksAndLines(t *testing.T) {
 	}{
 		{link, Change{Links: ucast("10.1.0.1", "10.3.0.2")}, link + "ucast eth3 10.3.0.2\n"},
 		{link, Change{Links: moved}, "udpport 700\n" + link},
+		{"udpport 700\n" + link, Change{Links: &Links{Add: moved.Drop, Drop: moved.Add}}, link},
 		{"bcast eth0 eth1 # both\n", Change{Links: &Links{Drop: []hacf.Medium{{Kind: hacf.Bcast, Iface: "eth0"}}}}, "bcast eth1 # both\n"},
 		{link + secret + "debug 1\ncrm  yes # stays\n", Change{Lines: []string{"metrics :1", "crm yes"}}, link + secret + "crm  yes # stays\nmetrics :1\n"},
 		{"serial /dev/ttyS0\n", Change{Lines: []string{"baud 9600", "serial /dev/ttyS0"}}, "baud 9600\nserial /dev/ttyS0\n"},

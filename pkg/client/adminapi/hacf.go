@@ -200,6 +200,7 @@ func (h Host) withLink(lines []string, want hacf.Medium) []string {
 }
 
 func withoutLinks(lines []string, drop []hacf.Medium) []string {
+	before := len(lines)
 	for _, l := range slices.Backward(UDPLinks(lines)) {
 		if !slices.ContainsFunc(drop, func(x hacf.Medium) bool { return Fits(x, l) }) {
 			continue
@@ -211,6 +212,22 @@ func withoutLinks(lines []string, drop []hacf.Medium) []string {
 		}
 		if lines[l.Line-1] = comment; comment == "" {
 			lines = slices.Delete(lines, l.Line-1, l.Line)
+		}
+	}
+	if len(lines) == before {
+		return lines
+	}
+	return withoutIdlePorts(lines)
+}
+
+// withoutIdlePorts deletes the udpport lines that give no link its port.
+func withoutIdlePorts(lines []string) []string {
+	for i := 0; i < len(lines); i++ {
+		if directive, _, comment := split(lines[i]); directive == "udpport" && comment == "" {
+			rest := slices.Concat(lines[:i], lines[i+1:])
+			if slices.EqualFunc(UDPLinks(lines), UDPLinks(rest), func(a, b hacf.Medium) bool { return a.Port == b.Port }) {
+				lines, i = rest, i-1
+			}
 		}
 	}
 	return lines
