@@ -77,11 +77,11 @@ func (d *Daemon) findings(s *client.Status) (out finding.List) {
 }
 
 // foreignConfigs returns a finding for each peer whose ha.cf means something
-// else than the one here.
+// else than the one here. One that is down catches up when it starts.
 func (d *Daemon) foreignConfigs(peers []ccm.PeerStatus) (out finding.List) {
 	own := fmt.Sprintf("%016x", digestNumber(d.info.conf))
 	for _, p := range peers {
-		if p.ConfigDigest != "" && p.ConfigDigest != own {
+		if p.ConfigDigest != "" && p.ConfigDigest != own && p.Status != "dead" {
 			out.Add(finding.ForeignHaCf, p.Name)
 		}
 	}

@@ -74,7 +74,7 @@ func (c *checker) option(object *cib.Element, p pair, known options) {
 	if !slices.Contains(known, p.name) {
 		hint, severity := didYouMean(p.name, known), diag.Warning
 		if hint == "" && object.Name == "cluster_property_set" && slices.Contains(resourceOptions(), strings.TrimPrefix(p.name, "default-")) {
-			hint = "; set " + strings.TrimPrefix(p.name, "default-") + " in rsc_defaults"
+			hint = "; set " + strings.TrimPrefix(p.name, "default-") + " in rsc_defaults, with quorate option set --meta"
 		}
 		if hint == "" {
 			severity = diag.Info
