@@ -34,8 +34,10 @@ type applier struct {
 	dir string
 	// authkey replaces the reference to the key that the file has.
 	authkey string
-	client  *client.Client
-	result  result
+	// keyUnread: the file refers to a key that cannot be read here.
+	keyUnread bool
+	client    *client.Client
+	result    result
 	// shown: the plan has been printed. prepared: the changes outside the CIB are made.
 	shown, prepared bool
 	// expected is the configuration that the plan was shown for, with the steps since. asked: a person has agreed to that plan.
@@ -176,7 +178,7 @@ func (a *applier) step(ctx context.Context) (last bool, err error) {
 	if w.Want == w.change.Live && len(w.host.lines)+len(w.secrets) == 0 {
 		if !a.prepared {
 			a.printKept(w)
-			fmt.Fprintf(a.Env.Stdout, "Nothing to change: the cluster is as %s describes it.\n", a.file.Name)
+			fmt.Fprintln(a.Env.Stdout, a.unchanged())
 		}
 		return true, a.warnOfFailures(w.change.Live)
 	}
@@ -216,6 +218,14 @@ func (a *applier) step(ctx context.Context) (last bool, err error) {
 		return false, fmt.Errorf("%s: not done, so nothing is removed; see quorate status", w.stops.Title)
 	}
 	return a.finish(ctx, w)
+}
+
+// unchanged is the verdict if no difference was found.
+func (a *applier) unchanged() string {
+	if a.keyUnread {
+		return fmt.Sprintf("Nothing to change, except perhaps the key: the authkey of %s cannot be read on this node.", a.file.Name)
+	}
+	return fmt.Sprintf("Nothing to change: the cluster is as %s describes it.", a.file.Name)
 }
 
 // review prints the plan, once, and returns the objections to the change.

@@ -67,6 +67,11 @@ func newSurvey(ctx context.Context, env *cli.Env, consequence string) (*survey, 
 	for name, r := range c.Reports {
 		s.Pending[name], s.LinesApplied = r.Pending, s.LinesApplied && r.Edition[adminapi.PartLines].Change.Lines != nil
 	}
+	s.Replaced, s.TimersApplied = c.Edition().Replaced(), slices.DeleteFunc(slices.Clone(adminapi.TimerNames), func(timer string) bool {
+		return len(c.Reports) == 0 || slices.ContainsFunc(slices.Collect(maps.Values(c.Reports)), func(r *adminapi.Report) bool {
+			return r.Edition[adminapi.PartTimers].Change.Timers[timer] == 0
+		})
+	})
 	for _, name := range s.Voters.Names() {
 		if !slices.ContainsFunc(s.Hosts, func(h adminapi.Host) bool { return h.Name == name }) {
 			s.note("%s is not a member now, so its ha.cf is %s", name, consequence)
@@ -143,7 +148,7 @@ func ReadClusterKey(f *clusterfile.File, flag, dir string) (*link.Keys, error) {
 	text, err := clusterfile.ReadReference(reference, dir)
 	switch {
 	case err != nil:
-		err = unreadKey{err}
+		err = unreadKey{err, err}
 	case strings.Contains(text, "\n"):
 		keys, _, err = authkeys.Parse(strings.NewReader(text), reference)
 	case strings.ContainsAny(text, " \t\r#"):
@@ -158,14 +163,17 @@ func ReadClusterKey(f *clusterfile.File, flag, dir string) (*link.Keys, error) {
 		return nil, exitcode.Errorf(exitcode.DataErr, "--authkey: %v", err)
 	}
 	d := diag.New(f.Name, f.Line("authkey"), diag.Error, "all nodes need the same key; make one with: head -c 32 /dev/urandom | base64", "authkey: "+err.Error())
-	if errors.As(err, new(unreadKey)) {
-		return nil, refused(unreadKey{diag.Errors{d}})
+	if unread, ok := errors.AsType[unreadKey](err); ok {
+		return nil, refused(unreadKey{diag.Errors{d}, unread.cause})
 	}
 	return nil, refused(diag.Errors{d})
 }
 
 // unreadKey is the error of a key that is not on this machine.
-type unreadKey struct{ error }
+type unreadKey struct {
+	error
+	cause error
+}
 
 // checkMembership finds the mistakes in the part of a file that lives in ha.cf. It needs no cluster.
 func checkMembership(f *clusterfile.File) []diag.Diagnostic { return f.CheckMembership() }
@@ -231,7 +239,11 @@ func (a *applier) planMembership(ctx context.Context) (change hostChange, err er
 				c.Say("%s has a vote. Run quorate init --file there, and start it.", name)
 			}
 		}
+		c.WarnOfAbsent()
 		return nil
+	}
+	if len(change.lines) == 0 {
+		c.WarnOfAbsent()
 	}
 	if len(change.lines) == 0 || s.denied != nil { // any administrator may see the plan
 		return change, nil
@@ -243,9 +255,10 @@ func (a *applier) planMembership(ctx context.Context) (change hostChange, err er
 func (a *applier) planKey(s *survey, p *rollout.Plan) error {
 	c := s.cluster
 	keys, err := ReadClusterKey(a.file, a.authkey, a.dir)
-	switch {
-	case errors.As(err, new(unreadKey)): // often only the machines that were set up had it
-		fmt.Fprintln(a.Env.Stderr, "warning: the key is not compared:", plain.Line(err.Error()))
+	switch unread, isUnread := errors.AsType[unreadKey](err); {
+	case isUnread: // often only the machines that were set up had it
+		fmt.Fprintf(a.Env.Stderr, "warning: the key is not compared: %s:%d: authkey: %s\n", a.file.Name, a.file.Line("authkey"), plain.Line(unread.cause.Error()))
+		a.keyUnread = true
 		return nil
 	case keys == nil:
 		return err

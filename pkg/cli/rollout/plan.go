@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
+	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/link"
 	"github.com/quorate/quorate/pkg/client/adminapi"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
@@ -39,7 +41,7 @@ func (p Plan) changesKey() bool { return p.NewKey != nil || p.Finish }
 func (p Plan) adding() adminapi.Change {
 	c := p.Change
 	if c.Links != nil {
-		c.Links = &adminapi.Links{Add: c.Links.Add}
+		c.Links = &adminapi.Links{Add: c.Links.Add, Replaced: c.Links.Replaced}
 	}
 	return c
 }
@@ -93,6 +95,7 @@ func (c *Cluster) survey(ctx context.Context) error {
 		} else if !local.Syncs || !c.hearsUs(name) {
 			continue
 		}
+		asked := time.Now()
 		switch r, err := c.ask(ctx, name, adminapi.Sync{Describe: true}, 3); {
 		case err == nil && voters[name].Arbiter:
 			c.Reports[name], arbiters = r, append(arbiters, *r.Host)
@@ -101,11 +104,23 @@ func (c *Cluster) survey(ctx context.Context) error {
 		case exitcode.Of(err) != exitcode.Timeout || c.Status.View.Has(name):
 			return fmt.Errorf("ha.cf cannot be read on %w", err)
 		case voters[name].Arbiter: // any other is as good as down
+			if err := cmp.Or(c.Look(ctx), c.ignoresQuestions(name, time.Since(asked))); err != nil {
+				return err
+			}
 			c.outdated = append(c.outdated, name)
 		}
 	}
 	c.Hosts = append(c.Hosts, arbiters...)
 	return nil
+}
+
+// ignoresQuestions tells an arbiter of 0.3.0, whose heartbeats go on while it does not answer, from one that
+// has just failed. For that it returns a timeout, so that the survey is repeated until it answers or is dead.
+func (c *Cluster) ignoresQuestions(name string, waited time.Duration) error {
+	if slices.ContainsFunc(c.Status.Peers, func(p ccm.PeerStatus) bool { return p.Name == name && p.Silence() >= 0 && p.Silence() < waited/3 }) {
+		return nil
+	}
+	return exitcode.Errorf(exitcode.Timeout, "%s does not answer, and has not been declared dead yet; repeat the command", name)
 }
 
 // Edition is the newest that the survey has found.

@@ -2,6 +2,7 @@ package rollout
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -69,6 +70,17 @@ func (c *Cluster) absent(voters agree.Voters) string {
 	return strings.Join(slices.DeleteFunc(voters.Names(), c.counts), ", ")
 }
 
+// WarnOfAbsent names the voters that do not run, if the cluster cannot lose another.
+func (c *Cluster) WarnOfAbsent() {
+	voters := c.Voters()
+	absent := slices.DeleteFunc(voters.Names(), c.Running)
+	if len(absent) > 0 && slices.ContainsFunc(voters.Names(), func(failed string) bool {
+		return !c.carriesOn(voters, func(name string) bool { return name != failed && c.Running(name) })
+	}) {
+		fmt.Fprintf(c.Env.Stderr, "warning: the votes of %s are missing, so one more failure costs the quorum. Start Quorate there, after quorate init --file on a new machine, or take it out of the file.\n", strings.Join(absent, ", "))
+	}
+}
+
 // nextVote returns a voter that can get its wanted votes without costing the members their majority, or "".
 func (c *Cluster) nextVote(have, want agree.Voters) string {
 	for _, name := range want.Names() {
@@ -107,7 +119,7 @@ func (c *Cluster) released(ctx context.Context, name string) error {
 
 // stop ends the daemon of a voter, and waits until its resources have moved.
 func (c *Cluster) stop(ctx context.Context, name string) error {
-	c.Say("Stopping %s. Disable the service there, or erase the machine.", name)
+	c.Say("Stopping %s. Disable the service there; quorate init --file can set it up again.", name)
 	if _, err := c.ask(ctx, name, adminapi.Sync{Leave: true}, 1); err != nil && exitcode.Of(err) != exitcode.Timeout { // it may end before it answers
 		return err
 	}

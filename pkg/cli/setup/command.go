@@ -29,6 +29,7 @@ type options struct {
 	arbiter      string
 	cluster      string
 	undo, dryRun bool
+	reset        bool
 }
 
 func newOptions(env *cli.Env, c *cobra.Command) *options {
@@ -61,7 +62,8 @@ heartbeat network; without it NAME is resolved.
 With --file, a cluster file gives the nodes, links, timers and key; run it on each node.
 
 init can be repeated. On a machine that has been in a cluster, it leaves what the file
-changes to quorate apply. Elsewhere it refuses another key and the files of another cluster.`,
+changes to quorate apply. Elsewhere it refuses another key and the files of another cluster.
+A machine that was removed is set up like a new one; its files and state are set aside.`,
 		Example: `  quorate init --name shop alice bob carol
   quorate init alice=10.0.0.1 bob=10.0.0.2 --arbiter witness=10.0.0.9
   quorate init --file cluster.yaml
@@ -70,8 +72,8 @@ changes to quorate apply. Elsewhere it refuses another key and the files of anot
 			if o.undo {
 				return o.remove()
 			}
-			if file != "" && len(args) > 0 || file == "" && key != "" {
-				return exitcode.Errorf(exitcode.Usage, "give either the nodes, or --file and perhaps --authkey")
+			if file != "" && len(args) > 0 || file == "" && (key != "" || o.reset) {
+				return exitcode.Errorf(exitcode.Usage, "give either the nodes, or --file and perhaps --authkey or --reset")
 			}
 			if asJSON {
 				quiet := *env
@@ -106,16 +108,26 @@ changes to quorate apply. Elsewhere it refuses another key and the files of anot
 	c.Flags().StringVar(&o.cluster, "name", "", "the cluster's `NAME`, with which its alerts begin (default: "+hacf.DefaultCluster+")")
 	c.Flags().StringVarP(&file, "file", "f", "", "take the cluster from this YAML `FILE` (- is standard input)")
 	c.Flags().StringVar(&key, "authkey", "", "a `REFERENCE` to the key, file:///PATH or env://NAME, in place of the file's authkey")
+	c.Flags().BoolVar(&o.reset, "reset", false, "this machine was removed while it was down: set its files and state aside, and set it up like a new one")
 	c.Flags().BoolVar(&asJSON, "json", false, "print the result as JSON, and all else on standard error")
 	c.MarkFlagsMutuallyExclusive("file", "interface")
 	c.MarkFlagsMutuallyExclusive("file", "arbiter")
 	c.MarkFlagsMutuallyExclusive("file", "name")
 	c.MarkFlagsMutuallyExclusive("json", "undo")
+	c.MarkFlagsMutuallyExclusive("reset", "undo")
 	return c
 }
 
 // nextSteps says what follows init.
 func (o *options) nextSteps(w *wish, out outcome) {
+	if runs, _ := o.standing(); runs && out.Changed {
+		load := "quorate reload"
+		if out.Arbiter {
+			load = "systemctl restart quorate-arbiter"
+		}
+		fmt.Fprintf(o.env.Stdout, "\nThe daemon here still uses the former files. Run: %s\n", load)
+		return
+	}
 	switch {
 	case out.Token != "":
 		fmt.Fprintf(o.env.Stdout, "\nRun this on each other node. The token contains the cluster key, so keep it private:\n\n  quorate join %s\n", out.Token)

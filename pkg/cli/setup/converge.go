@@ -23,7 +23,6 @@ import (
 	"github.com/quorate/quorate/pkg/sys/atomicfile"
 	"github.com/quorate/quorate/pkg/sys/bounded"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
-	"github.com/quorate/quorate/pkg/sys/paths"
 )
 
 // outcome is the output of init --json.
@@ -42,12 +41,17 @@ func (o *options) converge(ctx context.Context, w *wish) (out outcome, err error
 	if err != nil {
 		return out, err
 	}
-	out.Arbiter = w.Arbiter != nil && strings.EqualFold(w.Arbiter.Name, self)
+	out.Arbiter = w.isArbiter(self)
 	have, err := o.existing()
-	var unmet adminapi.Change
-	var left []string
-	if err == nil {
-		unmet, left, err = o.compare(ctx, w, self, have)
+	if err != nil {
+		return out, exitcode.Errorf(exitcode.CantCreate, "%w", err)
+	}
+	unmet, left, err := o.compare(ctx, w, self, have)
+	// A removed machine whose files still fit is taken back as it is.
+	if outdated := err != nil || len(left) > 0 || len(have) < 2; o.reset || w.fromFile && outdated && o.wasRemoved() {
+		err = o.startAnew(w, self, have)
+		out.Changed = err == nil
+		return out, err
 	}
 	if err != nil {
 		return out, exitcode.Errorf(exitcode.CantCreate, "%w", err)
@@ -72,6 +76,9 @@ func (o *options) converge(ctx context.Context, w *wish) (out outcome, err error
 	}
 	if len(left) > 0 {
 		fmt.Fprintf(o.env.Stderr, "note: this machine is in a cluster, so it is quorate apply that changes:\n  %s\n", strings.Join(left, "\n  "))
+		if runs, _ := o.standing(); !runs {
+			fmt.Fprintln(o.env.Stderr, "If it was removed while it was down, repeat this command with --reset.")
+		}
 	} else if !out.Changed {
 		fmt.Fprintf(o.env.Stdout, "Unchanged: ha.cf and authkeys in %s agree with %s.\n", o.dir, w.source)
 	} else if len(p.Nodes) == 2 {
@@ -123,10 +130,7 @@ func (o *options) standing() (runs, ran bool) {
 	if c, err := net.Dial("unix", health.ArbiterSocket(o.env.RunDir)); err == nil {
 		return c.Close() == nil, true
 	}
-	return false, o.dir == paths.Config && slices.ContainsFunc([]string{paths.State, filepath.Join(paths.State, "arbiter")}, func(dir string) bool {
-		_, err := os.Stat(filepath.Join(dir, "cluster.db"))
-		return err == nil
-	})
+	return false, len(o.stores()) > 0
 }
 
 // compare returns what init has to change in ha.cf, and the differences that it leaves to apply. A machine that
@@ -153,6 +157,11 @@ func (o *options) compare(ctx context.Context, w *wish, self string, have map[st
 			return refuse(confPath, err)
 		}
 		here := admin.Resolving(ctx).Alone(*adminapi.ThisHost(self, string(text)))
+		if name := strings.ToLower(self); member && (conf.HasNode(name) && w.isArbiter(self) || conf.HasArbiter(name) && w.isNode(self)) {
+			return unmet, nil, fmt.Errorf("%s cannot change between node and arbiter while it is a member: first apply a file without it.\n"+
+				"If it was removed while it was down, repeat this command with --reset. Nothing was written.", self)
+		}
+		here.Unstarted = !ran
 		wanted, ds := w.Wanted(w.source, here)
 		if err := diag.Refusal(ds); err != nil && !member {
 			return refuse(confPath, err)

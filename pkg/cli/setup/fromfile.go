@@ -33,6 +33,14 @@ type wish struct {
 	plan func() (*Plan, error)
 }
 
+func (w *wish) isArbiter(name string) bool {
+	return w.Arbiter != nil && strings.EqualFold(w.Arbiter.Name, name)
+}
+
+func (w *wish) isNode(name string) bool {
+	return slices.ContainsFunc(w.Nodes, func(n clusterfile.Member) bool { return strings.EqualFold(n.Name, name) })
+}
+
 // wishOfArguments is the wish of "init NAME=ADDRESS...".
 func (o *options) wishOfArguments(ctx context.Context, args []string) (*wish, error) {
 	p, err := o.plan(ctx, args)

@@ -24,6 +24,8 @@ type Links struct {
 	// Add may leave the interface and the port of a ucast link to each machine.
 	Add  []hacf.Medium `json:"add,omitempty"`
 	Drop []hacf.Medium `json:"drop,omitempty"`
+	// Replaced are former addresses of voters. They are remembered, because their lines can only go when all voters run.
+	Replaced []string `json:"replaced,omitempty"`
 }
 
 // Stage is how far a rotation has come. Each begins when all voters have completed the one before.
@@ -120,6 +122,14 @@ func (e Edition) Covers(other Edition) bool {
 
 // Rotation returns the last rotation of the key, or nil.
 func (e Edition) Rotation() *Rotation { return e[PartKey].Change.Key }
+
+// Replaced returns [Links.Replaced] of the last change of links.
+func (e Edition) Replaced() []string {
+	if links := e[PartLinks].Change.Links; links != nil {
+		return links.Replaced
+	}
+	return nil
+}
 
 // HACF returns what some parts change in ha.cf.
 func (e Edition) HACF(parts ...Part) Change {

@@ -39,6 +39,24 @@ func WasAdded(stateDir string) bool {
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
+// RemovedFile is in the state directory of a machine that knows of its removal, until it is a member again.
+const RemovedFile = "removed"
+
+// SetRemoved creates or deletes [RemovedFile].
+func SetRemoved(stateDir string, removed bool) error {
+	path := filepath.Join(stateDir, RemovedFile)
+	if removed {
+		return atomicfile.Durable(path, nil, 0o644)
+	}
+	return os.RemoveAll(path)
+}
+
+// WasRemoved reports whether [RemovedFile] is certain to exist.
+func WasRemoved(stateDir string) bool {
+	_, err := os.Lstat(filepath.Join(stateDir, RemovedFile))
+	return err == nil
+}
+
 // WarnOfRemovedHalf says what the removal of the absent node of a pair leaves to the administrator.
 func WarnOfRemovedHalf(w io.Writer, view ccm.View, removed []string) {
 	for _, name := range view.Lost {

@@ -91,8 +91,10 @@ type Keeper struct {
 	mu sync.Mutex
 	record
 	restarting bool
-	failure    string
-	failures   int
+	// leaving: the daemon stops for its removal. removed: the state directory says that it was removed.
+	leaving, removed bool
+	failure          string
+	failures         int
 }
 
 // New reads the record of a voter.
@@ -101,7 +103,7 @@ func New(c Config) (*Keeper, error) {
 	if err != nil {
 		return nil, err
 	}
-	k := &Keeper{Config: c, recipient: recipient, wake: make(chan struct{}, 1)}
+	k := &Keeper{Config: c, recipient: recipient, wake: make(chan struct{}, 1), removed: adminapi.WasRemoved(c.StateDir)}
 	text, err := bounded.ReadFile(k.path(), bounded.Config)
 	if err == nil {
 		err = json.Unmarshal(text, &k.record)
@@ -161,6 +163,19 @@ func (k *Keeper) update(other adminapi.Edition) error {
 	return nil
 }
 
+// noteRemoval records whether this machine is out of the cluster, so that init may set it up again. The caller holds mu.
+func (k *Keeper) noteRemoval(view ccm.View) {
+	removed := k.leaving || !view.Quorum && (k.removed || view.Cause == agree.CauseRemoved)
+	if removed == k.removed {
+		return
+	}
+	if err := adminapi.SetRemoved(k.StateDir, removed); err != nil {
+		k.Log.Warn(fmt.Sprintf("cannot record whether this machine is a member: %v", err))
+		return
+	}
+	k.removed = removed
+}
+
 // answer serves a question of a command or of another voter.
 func (k *Keeper) answer(q *adminapi.Sync) (*adminapi.Report, error) {
 	view, _ := k.Cluster.View()
@@ -176,6 +191,8 @@ func (k *Keeper) answer(q *adminapi.Sync) (*adminapi.Report, error) {
 		err = k.unseal(q.Sealed)
 	case q.Leave:
 		k.Log.Warn("this daemon stops, because root removes it from the cluster")
+		k.leaving = true
+		k.noteRemoval(view)
 		err = k.Machine.Leave()
 	}
 	if err != nil {

@@ -39,6 +39,7 @@ func (k *Keeper) Run(ctx context.Context) {
 	for {
 		view, changed := k.Cluster.View()
 		k.mu.Lock()
+		k.noteRemoval(view)
 		err := k.update(nil)
 		r := round{self: k.Self, view: view, record: k.record}
 		k.mu.Unlock()

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pkg/client/adminapi"
 )
 
@@ -37,6 +38,29 @@ func TestWhoseTurnItIs(t *testing.T) {
 		}
 		if r.isTurn() != c.want {
 			t.Errorf("%s: want %v", c.name, c.want)
+		}
+	}
+}
+
+func TestRemovalIsRecordedUntilTheMachineIsBack(t *testing.T) {
+	dir := t.TempDir()
+	for i, step := range []struct {
+		view          ccm.View
+		leaving, want bool
+	}{
+		{ccm.View{}, false, false},
+		{ccm.View{Quorum: true}, true, true},
+		{ccm.View{}, false, true},
+		{ccm.View{Quorum: true}, false, false},
+		{ccm.View{Cause: agree.CauseRemoved}, false, true},
+	} {
+		k, err := New(Config{StateDir: dir})
+		if err != nil {
+			t.Fatal(err)
+		}
+		k.leaving = step.leaving
+		if k.noteRemoval(step.view); adminapi.WasRemoved(dir) != step.want {
+			t.Errorf("step %d: want %v", i, step.want)
 		}
 	}
 }

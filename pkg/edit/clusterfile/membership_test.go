@@ -164,8 +164,42 @@ func TestMembershipDifferences(t *testing.T) {
 	r.LinesApplied = true
 	check("nodes: [a, b]", "- ha.cf: ping 10.9.0.1")
 	check("timers: {deadtime: 30}", "")
+	r.LinesApplied, r.TimersApplied = false, []string{"deadtime"}
+	check("nodes: [a, b]", "~ timers: deadtime: 30 -> 10")
+	check("nodes: [a, b]\ntimers: {keepalive: 1}", "~ timers: deadtime: 30 -> 10")
+	check("nodes: [a, b]\ntimers: {deadtime: 30}", "")
+	check("timers: {keepalive: 1}", "")
 	r.Hosts = r.Hosts[:1] // b is down, and keeps the links that it has
 	check("ha.cf: [ping 10.9.0.1, bcast e]", "+ ha.cf: bcast e")
+}
+
+func TestReplacedAddress(t *testing.T) {
+	const start, old, now, removed = "node a b\nucast eth1 10.0.0.1\n", "ucast eth1 10.0.0.7\n", "ucast eth1 10.0.0.2\n", "ucast eth1 10.0.0.9\n"
+	const former = "nodes: {a: 10.0.0.1, b: 10.0.0.7}"
+	for _, c := range []struct{ lines, remembered, file, want string }{
+		{old, "", twoNodes, "- ha.cf: ucast eth1 10.0.0.7; + ha.cf: ucast eth1 10.0.0.2 (on a)"},
+		{old + removed, "", twoNodes, "+ ha.cf: ucast eth1 10.0.0.2 (on a)"},
+		{now + removed, "", twoNodes, ""},
+		{old + now + removed, "10.0.0.7", twoNodes, "- ha.cf: ucast eth1 10.0.0.7"},
+		{old, "", former, ""}, // b is behind NAT
+	} {
+		r := runningPair(start + c.lines)
+		r.Replaced = strings.Fields(c.remembered)
+		if got := difference(membershipFile(t, c.file), r); got != c.want {
+			t.Errorf("%+v: %s", c, got)
+		}
+	}
+	for _, lines := range []string{old + now, "ucast eth2 10.1.0.7\n"} {
+		file := "nodes: {a: 10.0.0.1, b: " + strings.Fields(lines)[2] + "}"
+		if got := difference(membershipFile(t, file), runningPair(start+lines)); !strings.Contains(got, "b does not have the address") {
+			t.Errorf("%q: %s", lines, got)
+		}
+	}
+	r := runningPair(start + old)
+	r.Hosts = r.Hosts[:1]
+	if c, _ := membershipFile(t, twoNodes).Membership().Wanted("c.yaml", r); len(c.Links.Drop) > 0 || !slices.Equal(c.Links.Replaced, []string{"10.0.0.7"}) {
+		t.Errorf("while b is down: %+v", c.Links)
+	}
 }
 
 // FuzzMembership: what passes the check gives an ha.cf with these nodes and timers, and one line for each line.

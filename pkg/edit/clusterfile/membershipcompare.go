@@ -31,8 +31,14 @@ func (m Membership) Wanted(file string, r Running) (c adminapi.Change, ds []diag
 	if len(m.Voters()) > 0 || m.namesLines() {
 		c.Voters = voters
 	}
-	if len(m.Timers) > 0 {
-		c.Timers = m.GivenTimers()
+	timers := m.GivenTimers()
+	if m.at["nodes"] != 0 { // a timer that was deleted from the file gets the value of a new cluster
+		for _, name := range r.TimersApplied {
+			timers[name] = m.firstTimers()[name]
+		}
+	}
+	if len(timers) > 0 {
+		c.Timers = timers
 	}
 	// A voter that is down keeps its links, and must find its way back through them.
 	absent := strings.Join(slices.DeleteFunc(r.Voters.Names(), func(name string) bool {
@@ -138,7 +144,7 @@ func (m Membership) wantedLinks(r Running, voters agree.Voters, p *problems) *ad
 	for _, l := range udpLinks(m.Directives) {
 		want(m.at["ha.cf"], l)
 	}
-	addressed := map[string]bool{}
+	addressed := map[string][]string{}
 	for _, n := range m.Voters() {
 		name, addresses := strings.ToLower(n.Name), n.Addresses
 		if _, votes := r.Voters[name]; len(addresses) == 0 && !votes && !m.HasLinks() && slices.ContainsFunc(have, func(l hacf.Medium) bool { return l.Kind == hacf.Ucast }) {
@@ -146,23 +152,28 @@ func (m Membership) wantedLinks(r Running, voters agree.Voters, p *problems) *ad
 		}
 		for i, address := range addresses {
 			used := slices.ContainsFunc(have, func(l hacf.Medium) bool { return r.same(l.Address, address) })
+			// Behind NAT a machine is reached at an address of another network, and at none of its own.
+			h := r.host(name)
+			translated := h != nil && h.InterfaceOf(address) == "" && !slices.ContainsFunc(have, func(l hacf.Medium) bool {
+				return r.owner(l.Address) == name && !slices.ContainsFunc(addresses, func(a string) bool { return r.same(a, l.Address) })
+			})
 			switch owner := r.owner(address); {
 			case owner != "" && owner != name:
 				p.add(n.Line, "correct the file", "%s is an address of %s, not of %s", address, owner, n.Name)
-			case owner == "" && !used && r.host(name) != nil:
+			case owner == "" && h != nil && !(used && (translated || r.Unstarted)):
 				p.add(n.Line, "correct the file, or give the machine that address first", "%s does not have the address %s", n.Name, address)
 			}
 			l := hacf.Medium{Kind: hacf.Ucast, Address: address, Port: port}
 			if len(names) > 0 {
 				l.Iface = names[min(i, len(names)-1)]
 			}
-			addressed[name] = true
+			addressed[name] = append(addressed[name], address)
 			want(n.Line, l)
 		}
 	}
 	for _, l := range have {
 		owner := r.owner(l.Address)
-		if _, stays := voters[owner]; stays && !addressed[owner] && !m.HasLinks() && m.NamesLinks() { // the file leaves its addresses to the cluster
+		if _, stays := voters[owner]; stays && addressed[owner] == nil && !m.HasLinks() && m.NamesLinks() { // the file leaves its addresses to the cluster
 			kept := hacf.Medium{Kind: hacf.Ucast, Address: l.Address, Port: port}
 			if len(names) > 0 {
 				kept.Iface = names[max(0, slices.Index(names, l.Iface))]
@@ -173,8 +184,10 @@ func (m Membership) wantedLinks(r Running, voters agree.Voters, p *problems) *ad
 	if len(links.Add) == 0 && !m.HasLinks() {
 		return nil
 	}
+	links.Replaced = r.replaced(addressed, links.Add)
 	for _, l := range have {
 		_, stays := voters[r.owner(l.Address)]
+		stays = stays || slices.Contains(links.Replaced, l.Address)
 		governed := l.Kind == hacf.Bcast && m.namesLines() || l.Kind == hacf.Ucast && m.NamesLinks() &&
 			(stays || slices.ContainsFunc(links.Add, func(w hacf.Medium) bool { return r.same(w.Address, l.Address) }))
 		wanted := slices.ContainsFunc(links.Add, func(w hacf.Medium) bool { return adminapi.Fits(w, l) })
@@ -183,4 +196,32 @@ func (m Membership) wantedLinks(r Running, voters agree.Voters, p *problems) *ad
 		}
 	}
 	return links
+}
+
+// replaced returns the former addresses of voters that still have a line. An address that is nobody's may also be that
+// of a removed node, whose line must stay. So it counts only if a host has just as many of those as it lacks of its voters.
+func (r Running) replaced(addressed map[string][]string, wanted []hacf.Medium) (former []string) {
+	for _, h := range r.Hosts {
+		links := udpLinks(h.Lines)
+		var stray []string
+		for _, l := range links {
+			if l.Kind == hacf.Ucast && r.owner(l.Address) == "" && !slices.ContainsFunc(wanted, func(w hacf.Medium) bool { return r.same(w.Address, l.Address) }) {
+				stray = append(stray, l.Address)
+			}
+		}
+		lacks := 0
+		for name, addresses := range addressed {
+			if _, votes := r.Voters[name]; votes && name != h.Name && !slices.ContainsFunc(links, func(l hacf.Medium) bool {
+				return l.Kind == hacf.Bcast || r.owner(l.Address) == name || slices.ContainsFunc(addresses, func(a string) bool { return r.same(a, l.Address) })
+			}) {
+				lacks += len(addresses)
+			}
+		}
+		for _, address := range stray {
+			if (len(stray) == lacks || slices.Contains(r.Replaced, address)) && !slices.Contains(former, address) {
+				former = append(former, address)
+			}
+		}
+	}
+	return former
 }

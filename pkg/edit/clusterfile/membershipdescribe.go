@@ -21,6 +21,12 @@ type Running struct {
 	Pending map[string][]adminapi.Part
 	// LinesApplied tells that the further lines of all hosts come from a cluster file.
 	LinesApplied bool
+	// TimersApplied names the timers that do so.
+	TimersApplied []string
+	// Replaced are addresses that voters had before an earlier change.
+	Replaced []string
+	// Unstarted tells that the host is being set up, and may get its addresses later.
+	Unstarted bool
 	// Lookup returns the addresses of a host name, and Resolve the one to send heartbeats to.
 	Lookup  func(host string) []string
 	Resolve func(host string) (netip.Addr, error)

@@ -111,6 +111,20 @@ func TestMonth(t *testing.T) {
 	g.becomes("n3", 0, vaultPassword+"\n", "cibsecret", "-C", "get", "vault", "1")
 	g.becomes("n3", 0, "", "sh", "-c", "quorate status >/dev/null")
 
+	t.Log("a removed node comes back as the arbiter")
+	file = strings.Replace(file, "  n3: 10.0.1.33\n", "", 1)
+	g.withFile("n2", file, "apply --yes --force", 0, "- nodes: n3")
+	g.ended("n3")
+	file += "arbiter: n3=10.0.1.33\n"
+	apply(three[:2], "+ arbiter: n3", "the votes of n3 are missing")
+	initOn(true, "n3")
+	initOn(false, "n3")
+	g.ok("n3", "sh", "-c", "ls /var/lib/heartbeat/former-*/cluster.db /etc/ha.d/ha.cf.former-*")
+	g.daemons["n3"], err = g.nodes["n3"].Start("quorate", "arbiter")
+	must(t, err)
+	g.becomes("n1", 0, "active\n", "cl_status", "nodestatus", "n3")
+	g.becomes("n1", 0, "", "sh", "-c", "quorate status >/dev/null")
+
 	if answers := g.diskFile("client", "/var/lib/answers"); strings.Contains(answers, "failed") || strings.Count(answers, "web") < 50 {
 		t.Errorf("%d answers, and %q", strings.Count(answers, "web"), matching(answers, "failed"))
 	}
