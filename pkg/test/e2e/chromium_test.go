@@ -204,7 +204,8 @@ func TestConsoleInChromium(t *testing.T) {
 	c.expectExit("litsha22", 0, "crm_resource -r pdu -g password", "hush")
 	b.click("nav [data-look=log]")
 	b.click("#side .log li:nth-child(2) button")
-	b.shows("#side ins", `name="password" value="****"`)
+	b.shows("#side ins", "password: ")
+	b.act("body", `!e.innerHTML.includes("hush")`)
 	b.look("diff")
 	b.click("#side .close")
 
