@@ -7,7 +7,7 @@
 //   - ccm/link: media, frames and their authentication, the failure detector,
 //     reliable messages between peers, and gossip above them. Sockets live here.
 //   - ccm/agree: a pure machine for ballots, views, replication and leases, by
-//     the rules of docs/protocol.md. No clock, socket, disk or goroutine.
+//     the rules of docs/dev/protocol.md. No clock, socket, disk or goroutine.
 //   - ccm: the runner that joins both, owns the disk, and gives the rest of the
 //     program the interface [Cluster].
 package ccm

@@ -1,5 +1,5 @@
 // Package agree is the pure machine of the membership layer: ballots, views,
-// replication of one state, and leases, by the rules of docs/protocol.md (the
+// replication of one state, and leases, by the rules of docs/dev/protocol.md (the
 // numbers in comments are the numbers of those rules).
 //
 // The nouns:

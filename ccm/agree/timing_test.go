@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// The table of docs/protocol.md.
+// The table of docs/dev/protocol.md.
 func TestTimingTable(t *testing.T) {
 	const ms = time.Millisecond
 	for _, c := range []struct {

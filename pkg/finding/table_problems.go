@@ -40,7 +40,7 @@ var (
 		text: "$node says that the file system of its state directory is full: it takes no changes, and is the DC only if no other member can be; crm_mon there tells more"})
 	StateUnwritable = DiskFull.variant(Kind{args: "node error", remedy: "see dmesg on $node; repair the file system and mount it read-write",
 		text: "$node cannot write to its state directory ($error): its daemon may end at the next change of membership or configuration"})
-	DiskStalled = Problem.variant(Kind{cause: "disk-stalled", meaning: "a write to the state directory has waited for 3 s; [resources keep running](protocol.md#a-stalled-disk)", args: "node", object: "node",
+	DiskStalled = Problem.variant(Kind{cause: "disk-stalled", meaning: "a write to the state directory has waited for 3 s; [resources keep running](dev/protocol.md#a-stalled-disk)", args: "node", object: "node",
 		text: "the disk of the state directory of $node does not complete writes: resources keep running, but changes wait while a quorum needs that disk", remedy: "see dmesg on $node, and check its storage"})
 
 	SecretsUnstored = Problem.variant(Kind{cause: "secrets", meaning: "a node cannot store the secrets, or has not taken the newest",

@@ -46,7 +46,7 @@ var (
 		"sticky-resources":      {clusterSection, "boolean", "`false`", "Whether a resource without a `resource-stickiness` [stays where it runs](addresses.md#failback) unless another node has a higher score. New clusters set it."},
 		"haresources-digest":    {clusterSection, "string", "", "Identifies the [haresources](v1.md) from which the configuration was made; the cluster writes it."},
 		"last-lrm-refresh":      unusedRow("Pacemaker's tools write it."),
-		"expected-quorum-votes": unusedRow("Votes come from [the list of voters](protocol.md#voters)."),
+		"expected-quorum-votes": unusedRow("Votes come from [the list of voters](dev/protocol.md#voters)."),
 	}
 	deviceRows = map[string]optionRow{
 		"provides":        unusedRow("Set it as a meta attribute."),

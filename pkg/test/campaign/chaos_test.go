@@ -33,13 +33,13 @@ func TestDeal(t *testing.T) {
 }
 
 func TestChaosKindsAreDocumented(t *testing.T) {
-	doc, err := os.ReadFile("../../../docs/chaos.md")
+	doc, err := os.ReadFile("../../../docs/dev/chaos.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, k := range chaosKinds {
 		if !strings.Contains(string(doc), "`"+k.name+"`") {
-			t.Errorf("docs/chaos.md does not list %s", k.name)
+			t.Errorf("docs/dev/chaos.md does not list %s", k.name)
 		}
 	}
 }

@@ -3,7 +3,7 @@
 // held the address at once, whether a loaded and lossy network makes a false
 // view, how fast hundreds of addresses move, whether thousands of monitors keep
 // their time, and what an idle cluster costs. "make campaign" runs it.
-// "make chaos" runs the part that tests services with data: see docs/chaos.md.
+// "make chaos" runs the part that tests services with data: see docs/dev/chaos.md.
 //
 // The nouns:
 //

@@ -20,7 +20,7 @@ func NewCommand(env *cli.Env) *cobra.Command {
 	run := &cobra.Command{
 		Use:   "run FILE",
 		Short: "play a scenario of the simulator on real daemons, in real time",
-		Long: `run builds the cluster of a scenario file (docs/simulator.md) from network
+		Long: `run builds the cluster of a scenario file (docs/dev/simulator.md) from network
 namespaces, starts the daemon on every node, and does what the file says, in real
 time. It checks the lines "expect", with a patience of one deadtime, and ends with
 code 1 if one fails. Faults that it cannot make are refused before it begins.

@@ -81,7 +81,7 @@ func TestImports(t *testing.T) {
 	all := imports(t)
 	for pkg, paths := range all {
 		if layerOf(pkg) < 0 {
-			t.Errorf("%s is in no layer: add it to layers and to docs/architecture.md", pkg)
+			t.Errorf("%s is in no layer: add it to layers and to docs/dev/architecture.md", pkg)
 			continue
 		}
 		allowed, core := cores[pkg]

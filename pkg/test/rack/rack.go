@@ -26,7 +26,7 @@ const (
 	resetPath = dir + "/reset"
 	// unitPath has the program's name because the lab names the log after it.
 	unitPath = dir + "/quorate"
-	// Many real-time daemons share the computer: see docs/architecture.md on GOMAXPROCS.
+	// Many real-time daemons share the computer: see docs/dev/architecture.md on GOMAXPROCS.
 	// ARP is sped up like the timers of a lab, or each loss of carrier would last up to
 	// a second longer.
 	unit = `#!/bin/sh

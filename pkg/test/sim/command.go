@@ -54,7 +54,7 @@ run is shrunk and printed as a scenario, and the exit code is 1.
   quorate sim                             10 hours of faults on three nodes
   quorate sim --nodes 5 --seed 7 --hours 100
   quorate sim --cib cib.xml               your configuration
-  quorate sim --scenario cable-cut.txt    your scenario; docs/simulator.md has the format
+  quorate sim --scenario cable-cut.txt    your scenario; docs/dev/simulator.md has the format
   quorate sim --postgres                  the decisions of "quorate postgres"
 
 Kinds of faults for --faults: ` + strings.Join(FaultNames(), ", ") + ".",

@@ -16,5 +16,5 @@
 //   - [Shrink] removes steps from a failing scenario for as long as it still fails.
 //   - [Campaign] plays many seeds.
 //
-// docs/simulator.md lists what the model leaves out.
+// docs/dev/simulator.md lists what the model leaves out.
 package sim

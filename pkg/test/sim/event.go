@@ -15,7 +15,7 @@ type Step struct {
 	// Upon, if not "", is the moment of the protocol that it waits for from then
 	// on, at the node Of or at any.
 	Upon, Of string
-	// Verb is one of the verbs of docs/simulator.md: crash, cut, expect, …
+	// Verb is one of the verbs of docs/dev/simulator.md: crash, cut, expect, …
 	Verb string
 	// Node and Peer are nodes; of a cut, frames from Node to Peer are lost.
 	Node, Peer string

@@ -9,8 +9,8 @@ import (
 
 // Violation is an invariant that did not hold.
 type Violation struct {
-	// Rule is I1 to I8 of docs/protocol.md, or the name of another one of
-	// docs/simulator.md.
+	// Rule is I1 to I8 of docs/dev/protocol.md, or the name of another one of
+	// docs/dev/simulator.md.
 	Rule string
 	// At is the virtual time.
 	At   time.Duration

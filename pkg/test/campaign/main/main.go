@@ -61,7 +61,7 @@ func main() {
 		return nil
 	})
 	flag.StringVar(&o.Bindir, "bindir", "", "the `directory` of PostgreSQL's programs; without it Debian's latest")
-	flag.Func("kinds", "comma-separated kinds of faults of chaos (docs/chaos.md)", func(s string) error {
+	flag.Func("kinds", "comma-separated kinds of faults of chaos (docs/dev/chaos.md)", func(s string) error {
 		o.Kinds = strings.Split(s, ",")
 		return nil
 	})
