@@ -5,14 +5,12 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/config/plan"
 	"github.com/quorate/quorate/pkg/edit"
 	"github.com/quorate/quorate/pkg/health"
@@ -82,39 +80,40 @@ func movable(r pengine.Resource, e *cib.Element, n pengine.Node) bool {
 	return edit.Promotable(e) && !slices.ContainsFunc(r.Children(), func(m pengine.Resource) bool { return m.Promoted() && slices.Contains(m.Running(), n) })
 }
 
-// question is a question on the configuration and its status, on an object in it if id
-// is not "". The answer is a template and what it shows.
-type question func(root *cib.Element, id string, now time.Time) (tmpl string, data any, err error)
-
-func resourceAnswer(root *cib.Element, id string, now time.Time) (string, any, error) {
-	a, err := Tell(root, id, now)
-	return "about", a, err
-}
-
-// node answers with what quorate why NODE says.
-func (s *server) node(w http.ResponseWriter, r *http.Request, v visitor) error {
-	var in health.Input
-	if err := s.with(r, v, func(ctx context.Context, c *client.Client) (err error) {
-		in.Members = health.FetchMembers(ctx, c)
-		in.Local, err = c.Status(ctx)
-		return err
-	}); err != nil {
-		return err
+func resourceView(ctx context.Context, q *question) (*About, error) {
+	root, err := q.document(ctx)
+	if err != nil {
+		return nil, err
 	}
-	return s.look(func(root *cib.Element, id string, now time.Time) (string, any, error) {
-		in.Root, in.Now = root, now
-		return nodeAnswer(in, id)
-	})(w, r, v)
+	return Tell(root, q.text("id"), time.Now())
 }
 
-func nodeAnswer(in health.Input, id string) (string, any, error) {
+// aboutNode is what quorate why NODE says, and the node's attributes.
+type aboutNode struct {
+	Name, Text string
+	Attributes []pengine.Param
+}
+
+func nodeView(ctx context.Context, q *question) (_ *aboutNode, err error) {
+	in := health.Input{Members: health.FetchMembers(ctx, q.daemon)}
+	if in.Local, err = q.daemon.Status(ctx); err != nil {
+		return nil, err
+	}
+	if in.Root, err = q.document(ctx); err != nil {
+		return nil, err
+	}
+	in.Now = time.Now()
+	return tellNode(in, q.text("id"))
+}
+
+func tellNode(in health.Input, id string) (*aboutNode, error) {
 	res, err := pengine.Schedule(in.Root, in.Now, pengine.Options{LocalOnly: true})
 	if err != nil {
-		return "", nil, err
+		return nil, err
 	}
 	n := res.FindNode(id)
 	if !n.OK() {
-		return "", nil, fmt.Errorf("%w: node %q", errUnknown, id)
+		return nil, fmt.Errorf("%w: node %q", errUnknown, id)
 	}
 	var attrs []pengine.Param
 	for _, name := range slices.Sorted(maps.Keys(n.Attrs())) {
@@ -124,12 +123,5 @@ func nodeAnswer(in health.Input, id string) (string, any, error) {
 	}
 	fate := health.FateOf(in.Root, res, n)
 	err = fate.AddLoss(in)
-	return "node", map[string]any{"Name": n.Name(), "Text": fate.String(), "Attributes": attrs}, err
-}
-
-func optionsAnswer(root *cib.Element, _ string, _ time.Time) (string, any, error) {
-	if root.Path("configuration", "crm_config") == nil {
-		return "", nil, fmt.Errorf("%w: the cluster options are not for this account to read", cib.ErrDenied)
-	}
-	return "options", Options(root), nil
+	return &aboutNode{Name: n.Name(), Text: fate.String(), Attributes: attrs}, err
 }

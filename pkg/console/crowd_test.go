@@ -109,7 +109,7 @@ func TestBusy(t *testing.T) {
 		t.Errorf("a guest behind another: %d %s", w.Code, w.Body)
 	}
 	s.compute <- struct{}{}
-	if err := s.work(ctx, nil, nil); err == nil { // the daemon is not even asked
+	if _, err := (&question{server: s}).document(ctx); err == nil { // the daemon is not even asked
 		t.Error("two look at the configuration at once")
 	}
 	for range perPlace {

@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"strconv"
 	"time"
+
+	"github.com/quorate/quorate/pkg/auth/accounts"
 )
 
 // beatEvery is how often a browser hears that the console lives and how old the picture
@@ -23,10 +25,12 @@ type beat struct {
 	Age float64 `json:"age"`
 	// Trouble is why there is nothing newer, or "".
 	Trouble string `json:"trouble,omitempty"`
+	// Rights follow changes of the roles.
+	Rights accounts.Rights `json:"rights"`
 }
 
-func beatOf(p *page) beat {
-	b := beat{Age: -1, Trouble: p.trouble}
+func beatOf(p *page, v visitor) beat {
+	b := beat{Age: -1, Trouble: p.trouble, Rights: v.Rights}
 	if !p.at.IsZero() {
 		b.Age = time.Since(p.at).Seconds()
 	}
@@ -77,7 +81,7 @@ func (s *server) events(w http.ResponseWriter, r *http.Request, v visitor) {
 			}
 			from = p.number
 		}
-		if !send(0, "beat", beatOf(p)) {
+		if !send(0, "beat", beatOf(p, v)) {
 			return
 		}
 		select {
@@ -86,10 +90,11 @@ func (s *server) events(w http.ResponseWriter, r *http.Request, v visitor) {
 		case <-r.Context().Done():
 			return
 		}
-		if _, err := s.visitorOf(r); err != nil {
+		var err error
+		if v, err = s.visitorOf(r); err != nil {
 			send(0, "end", "the visit is over")
 			return
 		}
-		f.ticket.Store(&v.ticket)
+		f.ticket.Store(new(v.ticket))
 	}
 }

@@ -76,7 +76,7 @@ func TestRefused(t *testing.T) {
 	old := until("the cluster", func(p *page) bool { return len(p.blocks) == 7 })
 	close(revoked)
 	p := until("the refusal", func(p *page) bool { return p.trouble == "permission denied: no role" })
-	if n := p.since(old.number); len(p.blocks) != 0 || len(n.Order) != 3 || len(n.Order["nodes"]) != 0 || !p.at.IsZero() {
+	if n := p.since(old.number); len(p.blocks) != 0 || len(n.Order) != len(lists) || len(n.Order["nodes"]) != 0 || !p.at.IsZero() {
 		t.Errorf("with the refusal: %+v, news %+v", p, n)
 	}
 }

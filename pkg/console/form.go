@@ -2,13 +2,10 @@ package console
 
 import (
 	"context"
-	"net/http"
 	"slices"
-	"time"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/auth/mask"
-	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/config/agentmeta"
 	"github.com/quorate/quorate/pkg/edit"
 )
@@ -47,45 +44,34 @@ type resourceForm struct {
 	Main, More, Behaviour []field
 }
 
-// agents answers with the agents to choose from: fence agents, or all others.
-func (s *server) agents(w http.ResponseWriter, r *http.Request, v visitor) error {
-	var data struct {
-		Fence  bool
-		Agents []agentmeta.Name
-	}
-	classes := []string{"ocf", "systemd", "lsb"}
-	if data.Fence = r.FormValue("id") == "stonith"; data.Fence {
-		classes = []string{"stonith"}
-	}
-	err := s.with(r, v, func(ctx context.Context, c *client.Client) error {
-		for _, class := range classes {
-			names, err := daemonAgents{c}.list(ctx, class)
-			if err != nil {
-				return err
-			}
-			data.Agents = append(data.Agents, names...)
-		}
-		return nil
-	})
-	if err != nil {
-		return err
-	}
-	return s.tmpl.ExecuteTemplate(w, "agents", data)
+// agentChoice has the agents to choose from: fence agents, or all others.
+type agentChoice struct {
+	Fence  bool
+	Agents []agentmeta.Name
 }
 
-// form answers with the form for a resource (id), or for a new one (agent).
-func (s *server) form(w http.ResponseWriter, r *http.Request, v visitor) error {
-	var f *resourceForm
-	err := s.with(r, v, func(ctx context.Context, c *client.Client) error {
-		return s.work(ctx, c, func(root *cib.Element) (err error) {
-			f, err = newForm(ctx, catalogOf(c), root, r.FormValue("id"), r.FormValue("agent"))
-			return err
-		})
-	})
-	if err != nil {
-		return err
+func agentsView(ctx context.Context, q *question) (a agentChoice, _ error) {
+	classes := []string{"ocf", "systemd", "lsb"}
+	if a.Fence = q.text("id") == "stonith"; a.Fence {
+		classes = []string{"stonith"}
 	}
-	return s.tmpl.ExecuteTemplate(w, "form", f)
+	for _, class := range classes {
+		names, err := daemonAgents{q.daemon}.list(ctx, class)
+		if err != nil {
+			return a, err
+		}
+		a.Agents = append(a.Agents, names...)
+	}
+	return a, nil
+}
+
+// formView is the form for a resource (id), or for a new one (agent).
+func formView(ctx context.Context, q *question) (*resourceForm, error) {
+	root, err := q.document(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return newForm(ctx, q.catalog(), root, q.text("id"), q.text("agent"))
 }
 
 func newForm(ctx context.Context, catalog *agentmeta.Catalog, root *cib.Element, id, agentName string) (f *resourceForm, err error) {
@@ -164,9 +150,15 @@ func (f *resourceForm) parameters(e *cib.Element, described []cib.AgentParam) {
 	}
 }
 
-func constraintsAnswer(root *cib.Element, _ string, _ time.Time) (string, any, error) {
-	return "constraints", struct {
-		choices
-		List []edit.Constraint
-	}{choicesOf(root), edit.Constraints(root)}, nil
+type constraintList struct {
+	choices
+	List []edit.Constraint
+}
+
+func constraintsView(ctx context.Context, q *question) (*constraintList, error) {
+	root, err := q.document(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return &constraintList{choicesOf(root), edit.Constraints(root)}, nil
 }

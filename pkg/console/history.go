@@ -3,7 +3,6 @@ package console
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"slices"
 
 	"github.com/quorate/quorate/cib"
@@ -17,18 +16,25 @@ import (
 // timelineLength is how many events are listed.
 const timelineLength = 200
 
-// timeline answers with what quorate events says, newest first.
-func (s *server) timeline(w http.ResponseWriter, r *http.Request, v visitor) error {
-	var list []events.Entry
-	err := s.with(r, v, func(ctx context.Context, c *client.Client) (err error) {
-		list, err = client.Query[[]events.Entry](ctx, c, &client.Request{Verb: client.VerbEvents})
-		return err
-	})
-	if err != nil {
-		return err
-	}
+// timelineView is what quorate events says, newest first.
+func timelineView(ctx context.Context, q *question) ([]events.Entry, error) {
+	list, err := client.Query[[]events.Entry](ctx, q.daemon, &client.Request{Verb: client.VerbEvents})
 	slices.Reverse(list)
-	return s.tmpl.ExecuteTemplate(w, "timeline", list[:min(len(list), timelineLength)])
+	return list[:min(len(list), timelineLength)], err
+}
+
+// logged is how many versions of the configuration are listed.
+const logged = 50
+
+// logView is what quorate cib log says.
+func logView(ctx context.Context, q *question) ([]history.Entry, error) {
+	resp, err := q.daemon.Do(ctx, &client.Request{Verb: client.VerbHistory})
+	if err != nil {
+		return nil, err
+	}
+	list := resp.History[max(0, len(resp.History)-logged):]
+	slices.Reverse(list)
+	return list, nil
 }
 
 // versionDiff is what one version of the configuration changed.
@@ -37,20 +43,11 @@ type versionDiff struct {
 	Lines    []edit.DiffLine
 }
 
-func (s *server) diff(w http.ResponseWriter, r *http.Request, v visitor) error {
-	var d *versionDiff
-	err := s.with(r, v, func(ctx context.Context, c *client.Client) (err error) {
-		if err := take(ctx, s.compute); err != nil {
-			return err
-		}
-		defer func() { <-s.compute }()
-		d, err = diffOf(ctx, c, r.FormValue("id"))
-		return err
-	})
-	if err != nil {
-		return err
+func diffView(ctx context.Context, q *question) (*versionDiff, error) {
+	if err := q.compute(ctx); err != nil {
+		return nil, err
 	}
-	return s.tmpl.ExecuteTemplate(w, "version", d)
+	return diffOf(ctx, q.daemon, q.text("id"))
 }
 
 func diffOf(ctx context.Context, c *client.Client, version string) (*versionDiff, error) {

@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -20,6 +21,17 @@ type Option struct {
 	Allowed []string
 	// Own options are written by the cluster.
 	Own bool
+}
+
+func optionsView(ctx context.Context, q *question) ([]Option, error) {
+	root, err := q.document(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if root.Path("configuration", "crm_config") == nil {
+		return nil, fmt.Errorf("%w: the cluster options are not for this account to read", cib.ErrDenied)
+	}
+	return Options(root), nil
 }
 
 // Options lists all cluster options with their values: what an administrator has set

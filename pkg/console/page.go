@@ -17,7 +17,10 @@ import (
 //go:embed assets
 var assets embed.FS
 
-// page is what is shown to one account: blocks of HTML in three lists. It is never
+// lists are the ids of the elements of index.html that hold blocks.
+var lists = []string{"cluster", "nodes", "resources", "services", "databases"}
+
+// page is what is shown to one account: blocks of HTML in lists. It is never
 // changed once it is published.
 type page struct {
 	// number grows with each change; next is closed when there is a newer page.
@@ -104,7 +107,7 @@ func (p *page) draw(t *template.Template, pic *Picture) (*page, error) {
 			return nil, err
 		}
 	}
-	for _, list := range []string{"cluster", "nodes", "resources"} {
+	for _, list := range lists {
 		if out.order[list] == nil {
 			out.order[list] = []string{}
 		}
@@ -125,15 +128,22 @@ func (p *page) clear() *page {
 		return p
 	}
 	n := p.number + 1
-	return &page{number: n, blocks: map[string]block{}, order: map[string][]string{"cluster": {}, "nodes": {}, "resources": {}}, ordered: n}
+	out := &page{number: n, blocks: map[string]block{}, order: map[string][]string{}, ordered: n}
+	for _, list := range lists {
+		out.order[list] = []string{}
+	}
+	return out
 }
+
+// when writes a time in the zone of this node, which the sentences of findings and events use too.
+func when(t time.Time) string { return t.Local().Format("Jan 2 15:04:05 MST") }
 
 // templates reads the templates; it costs a few milliseconds, which only the console
 // pays.
 func templates() (*template.Template, error) {
 	return template.New("").Funcs(template.FuncMap{
 		"stamp": func(t time.Time) string { return t.UTC().Format(time.RFC3339) },
-		"clock": func(t time.Time) string { return t.Format("15:04:05") },
+		"when":  when,
 		"tone":  tone,
 		"value": health.ScoreValue,
 		"label": health.ScoreLabel,

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"html/template"
+	"io/fs"
 	"log/slog"
 	"net"
 	"net/http"
@@ -84,36 +85,33 @@ func newServer(ctx context.Context, runDir string, log *slog.Logger) (*server, e
 type route struct {
 	pattern string
 	guests  bool
-	serve   func(http.ResponseWriter, *http.Request, visitor)
+	serve   handler
 }
 
 func (s *server) routes() []route {
-	return []route{
+	list := []route{
 		{"GET /visitor", true, s.who},
 		{"GET /events", true, s.events},
-		{"GET /about", true, answers(s.look(resourceAnswer))},
-		{"GET /node", true, answers(s.node)},
-		{"GET /options", true, answers(s.look(optionsAnswer))},
-		{"GET /log", true, answers(s.changes)},
-		{"GET /diff", true, answers(s.diff)},
-		{"GET /timeline", true, answers(s.timeline)},
-		{"GET /constraints", true, answers(s.look(constraintsAnswer))},
-		{"GET /agents", false, answers(s.agents)},
-		{"GET /form", false, answers(s.form)},
-		{"POST /plan", false, answers(s.plan)},
-		{"POST /apply", false, answers(s.apply)},
-		{"POST /link", false, answers(s.link)},
+		{"POST /plan", false, asHTML(s, "plan", preview)},
+		{"POST /apply", false, asJSON(s, apply)},
+		{"POST /link", false, asJSON(s, makeLink)},
 	}
+	for name, v := range views {
+		list = append(list, route{"GET /" + name, v.audience == linksToo, asHTML(s, name, v.show)})
+	}
+	return list
 }
 
 // handler returns everything that is served.
 func (s *server) handler() http.Handler {
 	mux := http.NewServeMux()
-	for name, kind := range map[string]string{"console.css": "text/css", "console.js": "text/javascript", "icon.svg": "image/svg+xml"} {
-		mux.HandleFunc("GET /"+name, file(name, kind+"; charset=utf-8"))
+	mux.HandleFunc("GET /console.css", files("text/css", "console.css", "*.view.css"))
+	mux.HandleFunc("GET /icon.svg", files("image/svg+xml", "icon.svg"))
+	for _, name := range []string{"console.js", "morph.js"} {
+		mux.HandleFunc("GET /"+name, files("text/javascript", name))
 	}
 	for _, base := range []string{"/", "/view/{link}/"} {
-		mux.HandleFunc("GET "+base+"{$}", file("index.html", "text/html; charset=utf-8"))
+		mux.HandleFunc("GET "+base+"{$}", files("text/html", "index.html"))
 	}
 	for _, r := range s.routes() {
 		mux.HandleFunc(r.pattern, s.visit(r.serve))
@@ -160,15 +158,17 @@ func (s *server) serve(ctx context.Context, ln net.Listener, cert tls.Certificat
 	return nil
 }
 
-func file(name, kind string) http.HandlerFunc {
+// files serves the assets that match the patterns, one after the other.
+func files(kind string, patterns ...string) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
-		b, err := assets.ReadFile("assets/" + name)
-		if err != nil {
-			http.Error(w, err.Error(), http.StatusNotFound)
-			return
+		w.Header().Set("Content-Type", kind+"; charset=utf-8")
+		for _, pattern := range patterns {
+			names, _ := fs.Glob(assets, "assets/"+pattern) // embedded files cannot fail to be read
+			for _, name := range names {
+				b, _ := assets.ReadFile(name)
+				w.Write(b)
+			}
 		}
-		w.Header().Set("Content-Type", kind)
-		w.Write(b)
 	}
 }
 
@@ -190,14 +190,14 @@ func (s *server) visitorOf(r *http.Request) (v visitor, err error) {
 	} else if c, err := r.Cookie(cookie(r)); err == nil {
 		v, known = s.sessions.find(c.Value)
 	}
-	if !known || r.Method == http.MethodPost && subtle.ConstantTimeCompare([]byte(r.Header.Get(keyHeader)), []byte(v.key)) != 1 || !s.holds(r.Context(), v) {
+	if !known || r.Method == http.MethodPost && subtle.ConstantTimeCompare([]byte(r.Header.Get(keyHeader)), []byte(v.key)) != 1 {
 		return v, errUnknownVisitor
 	}
-	return v, nil
+	return s.renew(r.Context(), v)
 }
 
 // visit lets those in who may look.
-func (s *server) visit(f func(http.ResponseWriter, *http.Request, visitor)) http.HandlerFunc {
+func (s *server) visit(f handler) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		v, err := s.visitorOf(r)
 		switch {
@@ -209,15 +209,6 @@ func (s *server) visit(f func(http.ResponseWriter, *http.Request, visitor)) http
 			http.Error(w, errLink.Error(), http.StatusUnauthorized)
 		default:
 			http.Error(w, err.Error(), http.StatusUnauthorized)
-		}
-	}
-}
-
-// answers has errors told to the browser.
-func answers(f func(http.ResponseWriter, *http.Request, visitor) error) func(http.ResponseWriter, *http.Request, visitor) {
-	return func(w http.ResponseWriter, r *http.Request, v visitor) {
-		if err := f(w, r, v); err != nil {
-			refuse(w, err)
 		}
 	}
 }
@@ -251,7 +242,7 @@ func answer(w http.ResponseWriter, v any) {
 
 // who tells a browser whom it stands for.
 func (s *server) who(w http.ResponseWriter, _ *http.Request, v visitor) {
-	answer(w, map[string]any{"user": v.User, "only": v.ReadOnly, "until": v.Until})
+	answer(w, map[string]any{"user": v.User, "only": v.ReadOnly, "until": when(v.Until), "rights": v.Rights})
 }
 
 // signIn has the daemon check a password.

@@ -41,11 +41,17 @@ func (s *server) verify(ctx context.Context, ticket string) (v visitor, err erro
 	return v, err
 }
 
-// holds tells whether a visit that has begun goes on. It does while the daemon does not answer,
-// so that the page can say so: nothing new is learnt or changed without the daemon.
-func (s *server) holds(ctx context.Context, v visitor) bool {
-	_, err := s.verify(ctx, v.ticket)
-	return !denied(err) && exitcode.Of(err) != exitcode.TempFail && time.Now().Before(v.Until)
+// renew returns a visit that goes on, with its present rights. It goes on while the daemon does not
+// answer, so that the page can say so: nothing new is learnt or changed without the daemon.
+func (s *server) renew(ctx context.Context, v visitor) (visitor, error) {
+	now, err := s.verify(ctx, v.ticket)
+	if denied(err) || exitcode.Of(err) == exitcode.TempFail || !time.Now().Before(v.Until) {
+		return v, errUnknownVisitor
+	}
+	if err == nil {
+		v.Rights = now.Rights
+	}
+	return v, nil
 }
 
 // sessions are visits by a secret: that in the browser's cookie, or a link.

@@ -19,6 +19,15 @@ var (
 	errInvalid = edit.ErrInvalid
 )
 
+// requestedChange works out an [edit.Action].
+func requestedChange(ctx context.Context, q *question) (*edit.Change, error) {
+	root, err := q.document(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return change(ctx, request(q.form), root, q.catalog(), time.Now())
+}
+
 func change(ctx context.Context, r edit.Request, root *cib.Element, catalog *agentmeta.Catalog, now time.Time) (*edit.Change, error) {
 	c, err := r.Change(ctx, root, catalog, now)
 	if err == nil && r.Do == edit.Option {

@@ -54,6 +54,16 @@ type Visit struct {
 	// Stamp is that of the account, "" for a link that root made on the node. With another
 	// password the visit ends.
 	Stamp string `json:"-"`
+	// Rights are not in the ticket: the daemon works them out when it is asked about the visit.
+	Rights Rights
+}
+
+// Rights tell the console which buttons to offer. The daemon judges each request by itself.
+type Rights struct {
+	// Change: some role lets the visitor write something.
+	Change bool `json:"change"`
+	// Operate: no roles limit the visitor.
+	Operate bool `json:"operate"`
 }
 
 // ErrVisitEnded is all that is said of a ticket that does not hold.

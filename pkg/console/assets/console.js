@@ -1,23 +1,31 @@
-// The page is drawn by the server, block by block; this module puts the blocks in
-// their places and carries questions and wishes to the server. It keeps no state of
-// the cluster.
+// The server draws the page, block by block. This module puts the blocks in their places, opens
+// the view that the address names, and has changes previewed. It keeps no state of the cluster.
+//
+// Templates ask for these with attributes:
+//   a href="#NAME?QUERY"   opens a view; so does form data-look="NAME", with its fields as the query
+//   data-do="NAME"         previews an operation, with a form's fields or a button's other data attributes
+//   data-was="VALUE"       a field that is sent only if the user has changed it
+//   data-closes            the view closes when the operation is made
+//   data-still             the view does not follow the cluster
+//   data-filter="SELECTOR" a search field that hides those elements that lack one of its words
+//   class="changes"        hidden from visitors who may change nothing; "operates": from those whom roles limit
+
+import { arrange, morph } from "/morph.js";
 
 const $ = (selector, root = document) => root.querySelector(selector);
-const side = $("#side"), ask = $("#ask"), stale = $("#stale");
-let source, heard = 0, looking = "", refresh = 0, opener = "";
-let previewed = {}, closes = false; // the request in the preview, and whether making it ends the side dialog
+const all = (selector, root = document) => [...root.querySelectorAll(selector)];
+const side = $("#side"), ask = $("#ask"), stale = $("#stale"), done = $("#done");
+let source, heard = 0;
 
 // element makes the one element of a piece of HTML, which the server has escaped.
 function element(html) {
   const t = document.createElement("template");
   t.innerHTML = html;
-  localTimes(t.content);
   return t.content.firstElementChild;
 }
 
-// localTimes shows times of day as they are where the reader is.
-function localTimes(root) {
-  for (const t of root.querySelectorAll("time")) t.textContent = new Date(t.dateTime)["day" in t.dataset ? "toLocaleString" : "toLocaleTimeString"]();
+function errorLine(error) {
+  return Object.assign(element(`<p class="error" role="alert"></p>`), { textContent: error.message });
 }
 
 // call asks the server; an answer that is an error is thrown as its sentence.
@@ -37,32 +45,39 @@ async function call(path, form) {
 // --- the live page ---
 
 function draw({ blocks, order }) {
-  const focused = document.activeElement?.id;
   for (const [id, html] of Object.entries(blocks)) {
     const now = element(html), old = document.getElementById("block " + id);
     now.id = "block " + id;
-    if (old) old.replaceWith(now);
+    if (old) morph(old, now);
     else document.body.append(now); // until its place is known, below
-    if (old) now.classList.add("news");
   }
   for (const [list, ids] of Object.entries(order ?? {})) {
-    const place = document.getElementById(list);
-    place.replaceChildren(...ids.map((id) => document.getElementById("block " + id)));
+    arrange(document.getElementById(list), ids.map((id) => document.getElementById("block " + id)));
   }
-  if (focused && document.activeElement?.id !== focused) document.getElementById(focused)?.focus({ preventScroll: true });
   $("#none").hidden = $("#resources").childElementCount > 0;
-  filter();
+  adjust();
   document.title = `${$("main .bad") ? "▲ " : ""}${$(".lead .name")?.textContent ?? "Quorate"}`;
-  // What is explained may have changed, too; it costs the cluster's node a computation.
-  refresh ||= setTimeout(() => {
-    refresh = 0;
-    if (side.open && !editing()) look(looking, true);
-  }, 2000);
+  refresh();
+}
+
+// adjust applies the filters and the visitor's rights to what has been drawn.
+function adjust() {
+  for (const search of all("[data-filter]")) {
+    const words = search.value.toLowerCase().split(/\s+/);
+    for (const e of all(search.dataset.filter)) e.hidden = !words.every((word) => e.textContent.toLowerCase().includes(word));
+  }
+  for (const field of all("form[data-do] :is(input, select, textarea)")) field.disabled = !document.body.matches(".may-change");
+}
+
+function grant(rights) {
+  for (const [name, has] of Object.entries(rights)) document.body.classList.toggle("may-" + name, has);
+  adjust();
 }
 
 // age tells the reader when what he sees is old.
 function age(beat) {
   heard = Date.now();
+  grant(beat.rights);
   const old = beat.age > 5; // negative: the first picture is on its way
   tell(beat.trouble || old ? `${beat.trouble || "the cluster daemon does not answer"}. ${beat.age < 0 ? "There is no picture." : `This picture is ${span(beat.age)} old.`}` : "");
 }
@@ -92,24 +107,20 @@ function follow() {
   });
 }
 
-function filter() {
-  const word = $("#filter").value.toLowerCase();
-  for (const e of $("#resources").children) e.hidden = !!word && !e.textContent.toLowerCase().includes(word);
-}
-$("#filter").addEventListener("input", filter);
-
 // --- coming and going ---
 
 async function enter() {
   source?.close();
   try {
     const v = await (await call("visitor")).json();
-    document.body.classList.toggle("only", v.only);
-    $("#who").textContent = v.only ? `read-only until ${new Date(v.until).toLocaleString()}` : "";
+    document.body.classList.toggle("guest", v.only);
+    grant(v.rights);
+    $("#who").textContent = v.only ? `read-only until ${v.until}` : "";
     $("#logout").textContent = `Log out ${v.user}`;
     $("#login").hidden = true;
     $("main").hidden = $("nav").hidden = false;
     follow();
+    route();
   } catch (e) {
     if (e.status === 401) return;
     tell(e.message);
@@ -121,10 +132,11 @@ async function enter() {
 function leave() {
   source?.close();
   source = undefined;
+  shown = "";
   side.close();
   ask.close();
   $("main").hidden = $("nav").hidden = true;
-  for (const list of ["cluster", "nodes", "resources"]) document.getElementById(list).replaceChildren();
+  for (const list of all("[data-list], dialog .body, #done")) list.replaceChildren();
   if (location.pathname.startsWith("/view/")) return tell("This link has ended.");
   tell("");
   $("#login").hidden = false;
@@ -148,120 +160,186 @@ $("#login").addEventListener("submit", async (e) => {
 
 $("#logout").addEventListener("click", async () => {
   await call("/logout", {}).catch(() => {});
+  drafts.clear();
   leave();
 });
 
-// --- questions and wishes ---
+// --- views ---
 
-function fill(dialog, content) {
-  const body = $(".body", dialog);
-  if (content instanceof Error) {
-    const p = document.createElement("p");
-    p.className = "error";
-    p.textContent = content.message;
-    body.replaceChildren(p);
-  } else {
-    body.replaceChildren(...(typeof content === "string" ? element(`<div>${content}</div>`).childNodes : [content]));
-  }
+const drafts = new Map(); // by address: the views in which the user has entered something
+let shown = "", turn = 0, refreshing = false, outdated = false;
+const address = () => location.hash.slice(1);
+
+// load returns the body of a view. An address comes from anybody, so it can name nothing else.
+async function load(at) {
+  const r = /^[a-z-]+(\?|$)/.test(at) && (await call(at).catch((e) => (e.status === 404 ? null : Promise.reject(e))));
+  if (r && r.headers.get("Content-Type").startsWith("text/html")) return element(`<div class="body">${await r.text()}</div>`);
+  if (r) r.body.cancel();
+  throw new Error(document.body.matches(".guest") ? "A read-only link has no such view." : "There is no such view.");
+}
+
+function errorBody(error) {
+  const body = element(`<div class="body"><h2>That did not work</h2></div>`);
+  body.append(errorLine(error));
+  return body;
+}
+
+// present shows a body in a dialog, and gives it the focus.
+function present(dialog, body) {
+  $(".body", dialog).replaceWith(body);
   dialog.setAttribute("aria-label", $("h2", body)?.textContent ?? "Answer");
+  adjust();
   if (!dialog.open) dialog.showModal();
-  $("[autofocus]", body)?.focus();
+  dialog.scrollTop = 0;
+  body.tabIndex = -1;
+  ($("[autofocus]", body) ?? body).focus({ preventScroll: true });
 }
 
-const editing = () => $(".options, .editor", side);
-
-// look shows the answer to a question; again leaves the reader's choices as they are.
-async function look(question, again) {
-  if (!question) return; // the last one had no answer
-  looking = question;
-  const before = editing();
+// route shows the view that the address names; body is that view, if it has been loaded already.
+async function route(body) {
+  const at = address(), mine = ++turn;
+  ask.close();
+  if (!at || !source) {
+    shown = "";
+    return side.close();
+  }
   try {
-    const html = await (await call(question)).text();
-    if (looking !== question || (again && !side.open)) return;
-    if (again && editing() && !before) return; // a form has arrived meanwhile, and may already hold input
-    if (again && document.activeElement?.closest(".act")) $(".explain", side)?.replaceWith($(".explain", element(`<div>${html}</div>`)));
-    else {
-      const open = again ? [...side.querySelectorAll("details")].map((d) => d.open) : [];
-      fill(side, html);
-      side.querySelectorAll("details").forEach((d, i) => (d.open = open[i] ?? d.open));
-    }
+    body ??= await load(at);
+    if (drafts.has(at)) body = morph(drafts.get(at), body);
   } catch (e) {
-    if (looking !== question || (again && e.status !== 403)) return; // what may no longer be seen is taken away
-    looking = "";
-    fill(side, e);
+    body = errorBody(e);
+  }
+  if (mine !== turn || !source) return;
+  shown = at;
+  present(side, body);
+}
+
+function go(at, body) {
+  if (at !== address()) history.pushState(null, "", at ? "#" + at : location.pathname);
+  route(body);
+}
+
+addEventListener("hashchange", () => route());
+
+// refresh brings the open view up to date, at most once a second: it costs the node a computation.
+async function refresh() {
+  outdated = true;
+  if (refreshing) return;
+  for (refreshing = true; outdated; await new Promise((next) => setTimeout(next, 1000))) {
+    outdated = false;
+    const at = shown, mine = turn;
+    if (at !== address()) outdated = !!source; // another view is on its way
+    if (!at || outdated || $("[data-still]", side)) continue;
+    // What is gone, or may no longer be seen, is taken away. Other errors pass, and the page tells of them.
+    const body = await load(at).catch((e) => (e.status === 403 || e.status === 422) && errorBody(e));
+    if (!body || mine !== turn || at !== shown) continue;
+    body.tabIndex = -1;
+    morph($(".body", side), body);
+    adjust();
+  }
+  refreshing = false;
+}
+
+document.addEventListener("input", (e) => {
+  if (e.target.dataset.filter) adjust();
+  else if (side.contains(e.target)) drafts.set(shown, $(".body", side));
+});
+
+// --- operations ---
+
+let previewed; // the fields of the request in the preview, and the button or form that asked for it
+
+// fields returns those of a form, without the settings that the user left alone.
+function fields(form, submitter) {
+  const untouched = (name, value) => form.elements.namedItem(name).dataset?.was?.replace(/[\r\n]/g, "") === value;
+  return [...new FormData(form, submitter)].filter(([name, value]) => !untouched(name, value));
+}
+
+// busy marks a button while its request is under way, and ignores further presses.
+async function busy(button, request) {
+  if (button.ariaBusy) return;
+  button.ariaBusy = "true";
+  await request().finally(() => (button.ariaBusy = null));
+}
+
+async function preview(request, origin) {
+  try {
+    const html = await (await call("/plan", request)).text();
+    previewed = { request, origin };
+    present(ask, element(`<div class="body">${html}</div>`));
+    $(".apply :is(input:not([type=hidden]), button)", ask)?.focus();
+  } catch (e) {
+    if (source) present(ask, errorBody(e));
   }
 }
 
-// changed returns the fields of a form without the settings that the user left alone.
-function changed(form) {
-  const untouched = (name, value) => form.elements.namedItem(name).dataset.was?.replace(/[\r\n]/g, "") === value;
-  return Object.fromEntries([...new FormData(form)].filter(([name, value]) => !untouched(name, value)));
+async function apply(form) {
+  const { request, origin } = previewed;
+  try {
+    const text = await (await call("/apply", [...fields(form), ...request])).json();
+    ask.close();
+    origin.reset?.();
+    if (side.contains(origin)) drafts.delete(shown);
+    if ("closes" in origin.dataset) go("");
+    refresh();
+    announce(text);
+  } catch (e) {
+    if (e.status === 409) await preview(request, origin); // it means something else by now
+    complain($(".apply", ask) ?? $(".body", ask), e);
+  }
 }
 
-async function wish(form, last) {
-  try {
-    fill(ask, await (await call("/plan", form)).text());
-    previewed = form;
-    closes = last;
-    $("[name=why], .main", ask)?.focus();
-  } catch (e) {
-    fill(ask, e);
-  }
+// complain shows an error in a form, which keeps what was typed.
+function complain(form, error) {
+  $(".error", form)?.remove();
+  form.append(errorLine(error));
+}
+
+// announce says that a change is made. Beside a modal dialog it would be neither seen nor read out.
+function announce(text) {
+  (side.open ? side : document.body).append(done);
+  done.textContent = "Done: " + text;
+  clearTimeout(announce.timer);
+  announce.timer = setTimeout(() => done.replaceChildren(), 8000);
 }
 
 document.addEventListener("click", (e) => {
-  const b = e.target.closest("button");
-  if (b && !b.closest("dialog")) opener = b.id;
-  if (b?.dataset.look) look(b.dataset.look + (b.dataset.id ? "?" + new URLSearchParams({ id: b.dataset.id }) : ""));
-  else if (b?.dataset.do) wish({ ...b.dataset }, b.dataset.do === "remove");
-  else if (e.target.matches("dialog") && !$("[data-closes]", e.target)) e.target.close(); // beside it; not if input would be lost
+  const button = e.target.closest("button[data-do]"), dialog = e.target.closest("dialog");
+  if (button) busy(button, () => preview(Object.entries(button.dataset), button));
+  else if (e.target.matches(".close") || (e.target === dialog && beside(dialog, e))) dialog === side ? go("") : ask.close();
 });
 
-// What opened a dialog has the focus again after it, even if it was drawn anew.
-for (const d of [side, ask]) {
-  d.addEventListener("close", () => {
-    const now = document.activeElement;
-    if (!now || now === document.body || d.contains(now)) document.getElementById(opener)?.focus();
-  });
+function beside(dialog, { clientX: x, clientY: y }) {
+  const box = dialog.getBoundingClientRect();
+  return x < box.left || x > box.right || y < box.top || y > box.bottom;
 }
 
-document.addEventListener("submit", async (e) => {
-  const form = e.target;
-  if (form.dataset.do) {
-    e.preventDefault();
-    if (!document.body.classList.contains("only")) wish({ do: form.dataset.do, ...changed(form) }, "closes" in form.dataset);
-  } else if (form.dataset.look) {
-    e.preventDefault();
-    look(form.dataset.look + "?" + new URLSearchParams(new FormData(form)));
-  } else if (form.matches(".apply")) {
-    e.preventDefault();
-    $("button", form).disabled = true;
-    try {
-      await call("/apply", { ...previewed, ...changed(form) });
-      previewed = {};
-      ask.close();
-      if (closes) side.close();
-      if (side.open) look(looking, true);
-    } catch (x) {
-      fill(ask, x);
-    }
-  } else if (form.matches(".share")) {
-    e.preventDefault();
-    try {
-      const path = await (await call("/link", new FormData(form))).json();
-      const out = document.createElement("input");
-      out.readOnly = true;
-      out.value = new URL(path, location.origin + "/").href;
-      out.setAttribute("aria-label", "The link");
-      form.replaceChildren(out);
-      out.select();
-    } catch (x) {
-      fill(ask, x);
-    }
-  }
+side.addEventListener("close", () => {
+  if (side.open) return;
+  document.body.append(done);
+  if (shown && shown === address()) go(""); // by Escape
 });
 
-$("#share").addEventListener("click", () => fill(ask, `<h2>Share a view</h2><p>Whoever has the link sees the cluster as you do and can change nothing.</p>
-<form class="share"><label>It holds for <select name="for"><option value="1h">1 hour</option><option value="8h" selected>8 hours</option><option value="168h">1 week</option></select></label> <button class="main">Make a link</button></form>`));
+document.addEventListener("submit", (e) => {
+  const form = e.target, button = e.submitter ?? form;
+  e.preventDefault();
+  if (form.dataset.do) busy(button, () => preview([...fields(form, e.submitter), ["do", form.dataset.do]], form));
+  else if (form.matches(".apply")) busy(button, () => apply(form));
+  else if (form.dataset.look) {
+    const at = form.dataset.look + "?" + new URLSearchParams(new FormData(form));
+    busy(button, () => load(at).then((body) => go(at, body), (error) => complain(form, error)));
+  } else if (form.matches(".share")) busy(button, () => share(form).catch((error) => complain(form, error)));
+});
+
+async function share(form) {
+  const path = await (await call("/link", new FormData(form))).json();
+  const out = element(`<input readonly aria-label="The link">`);
+  out.value = new URL(path, location.origin + "/").href;
+  form.replaceChildren(out);
+  out.select();
+}
+
+$("#share").addEventListener("click", () => present(ask, element(`<div class="body"><h2>Share a view</h2><p>Whoever has the link sees the cluster as you do and can change nothing.</p>
+<form class="share"><label>It holds for <select name="for"><option value="1h">1 hour</option><option value="8h" selected>8 hours</option><option value="168h">1 week</option></select></label> <button class="main">Make a link</button></form></div>`)));
 
 enter();

@@ -9,6 +9,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/auth/accounts"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
@@ -50,6 +51,15 @@ func (s *Server) consoleLogin(req *client.Request) *client.Response {
 		return Refusal(err)
 	}
 	return s.ticket(accounts.Visit{User: l.User, Stamp: stamp, Until: time.Now().Add(accounts.SessionLength)})
+}
+
+func consoleVisit(who Caller, root *cib.Element) *client.Response {
+	v := who.visit
+	if !v.ReadOnly && root != nil {
+		acl := cib.ACLOf(root, who.Account())
+		v.Rights = accounts.Rights{Change: acl.WritesAnything(), Operate: acl.Unlimited()}
+	}
+	return JSON(v, nil)
 }
 
 func (s *Server) consoleLink(who Caller, req *client.Request) *client.Response {

@@ -98,7 +98,7 @@ func (s *Server) serve(ctx context.Context, peer Caller, req *client.Request, re
 	case access.VerbLogin:
 		return reply(s.consoleLogin(req))
 	case access.VerbVisit:
-		return reply(JSON(who.visit, nil))
+		return reply(consoleVisit(who, document()))
 	case access.VerbLink:
 		return reply(s.consoleLink(who, req))
 	}

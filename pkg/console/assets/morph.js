@@ -1,0 +1,49 @@
+// morph makes an element look like a newly drawn one, in place, so that the focus, the scroll
+// position, open details and all that the user has typed or chosen stay as they are.
+export function morph(old, now) {
+  if (old.nodeType !== Node.ELEMENT_NODE) {
+    if (old.nodeValue !== now.nodeValue) old.nodeValue = now.nodeValue;
+    return old;
+  }
+  if (old.isEqualNode(now)) return old;
+  for (const name of new Set([...old.getAttributeNames(), ...now.getAttributeNames()])) {
+    const value = now.getAttribute(name);
+    if (name === "open" || name === "aria-busy" || value === old.getAttribute(name)) continue;
+    if (value === null) old.removeAttribute(name);
+    else old.setAttribute(name, value);
+  }
+  const chosen = old.localName === "select" && choice(old);
+  const unused = Map.groupBy(old.childNodes, key);
+  const children = [...now.childNodes].map((child) => {
+    const match = unused.get(key(child))?.shift();
+    return match ? morph(match, child) : child;
+  });
+  // A choice that is no longer offered stays: the preview says what is wrong with it.
+  arrange(old, chosen && !children.includes(chosen) ? [...children, chosen] : children);
+  if (chosen) chosen.selected = true;
+  return old;
+}
+
+// choice returns the option that the user has chosen in place of the one that was offered first.
+function choice(select) {
+  const chosen = select.selectedOptions[0];
+  return chosen !== (select.querySelector("[selected]") ?? select.options[0]) && chosen;
+}
+
+// key tells which nodes of two drawings stand for the same thing; equal keys are matched in their order.
+function key(node) {
+  if (node.nodeType !== Node.ELEMENT_NODE) return node.nodeName;
+  const identity = node.getAttribute("id") ?? (node.localName === "option" ? node.value : node.getAttribute("name") ?? node.getAttribute("data-do") ?? node.classList[0]);
+  return `${node.nodeName} ${identity}`;
+}
+
+// arrange gives a parent these children, and does not touch those that are in their place.
+export function arrange(parent, children) {
+  const wanted = new Set(children);
+  for (const child of [...parent.childNodes]) if (!wanted.has(child)) child.remove();
+  let next = parent.firstChild;
+  for (const child of children) {
+    if (child === next) next = next.nextSibling;
+    else parent.insertBefore(child, next);
+  }
+}

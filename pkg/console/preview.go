@@ -1,0 +1,119 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"html/template"
+	"net/url"
+	"strings"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/edit"
+	"github.com/quorate/quorate/pkg/edit/clusterfile"
+)
+
+// proposal is a request with what would come of it.
+type proposal struct {
+	*edit.Proposal
+	operation operation
+	// Form has the fields of the request.
+	Form url.Values
+	// Partial tells that all this is about what the account may read only.
+	Partial bool
+	// Diff, and what the operation's own template makes, are only worked out for a preview.
+	Diff  []edit.DiffLine
+	Extra template.HTML
+}
+
+// Empty tells that there is nothing to do.
+func (p *proposal) Empty() bool { return p.Proposal.Empty() && p.operation.perform == nil }
+
+// Seen identifies what a preview shows: the version that it is for, and a digest of the change
+// and its objections, which stays the same while others change different things.
+func (p *proposal) Seen() string {
+	sum := sha256.Sum256(fmt.Appendln(nil, p.Plan.Differences, p.Objections))
+	return fmt.Sprintf("%s-%x", p.Plan.For, sum[:12])
+}
+
+// is reports whether the proposal is the one of a preview.
+func (p *proposal) is(seen string) bool {
+	version, digest, _ := strings.Cut(seen, "-")
+	return version == p.Plan.For || p.Seen() == p.Plan.For+"-"+digest
+}
+
+// propose works out what would come of a request.
+func propose(ctx context.Context, q *question) (*proposal, error) {
+	defer q.release()
+	p := &proposal{operation: operationOf(q), Form: q.form}
+	wanted, err := p.operation.change(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	p.Partial = cib.ACLEnabled(wanted.Live) && !cib.Account{Name: q.visitor.User}.Unlimited()
+	p.Proposal, err = edit.Propose(ctx, wanted, q.catalog(), p.Partial)
+	return p, err
+}
+
+// preview shows what would come of a request.
+func preview(ctx context.Context, q *question) (*proposal, error) {
+	p, err := propose(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	report, err := p.Review(ctx, q.daemon, true)
+	if err != nil {
+		return nil, err
+	}
+	if report != nil {
+		p.Notes = append(p.Notes, report.Unchecked...)
+	}
+	if p.Plan != nil {
+		if err := q.compute(ctx); err != nil {
+			return nil, err
+		}
+		p.Diff = clusterfile.Diff(ctx, p.Live, p.Want, q.catalog())
+	}
+	if name := p.operation.preview; name != "" {
+		var html strings.Builder
+		err = q.server.tmpl.ExecuteTemplate(&html, name, p)
+		p.Extra = template.HTML(html.String()) // the template has escaped it
+	}
+	return p, err
+}
+
+// apply does what was shown: if the request has come to mean something else since, nothing.
+func apply(ctx context.Context, q *question) (string, error) {
+	seen, forced := q.text("for"), q.text("force") != ""
+	for attempts, probe := new(edit.Attempts), true; ; {
+		p, err := propose(ctx, q)
+		if err != nil {
+			return "", err
+		}
+		report, err := p.Review(ctx, q.daemon, probe)
+		switch {
+		case err != nil:
+			return "", err
+		case p.Plan != nil && !p.is(seen):
+			version, _, _ := strings.Cut(seen, "-")
+			return "", fmt.Errorf("%w: what you saw was for %s, and it is %s now: look again", cib.ErrMoved, version, p.Plan.For)
+		case len(p.Objections) > 0 && !forced:
+			return "", fmt.Errorf("%w: %s", errInvalid, strings.Join(p.Objections, "; "))
+		}
+		probe = probe && (report == nil || len(report.Hazards) > 0) // a probe takes long, and the addresses were free
+		done := p.Title
+		if perform := p.operation.perform; perform != nil {
+			done, err = perform(ctx, q, p)
+		} else {
+			err = p.Apply(ctx, q.daemon, cmp.Or(q.text("why"), p.Title))
+		}
+		if attempts.Again(ctx, err) {
+			continue
+		} else if err != nil {
+			return "", err
+		}
+		q.server.log.Info(fmt.Sprintf("%s: %s", q.visitor.User, p.Title))
+		return done, nil
+	}
+}

@@ -1,0 +1,58 @@
+package console
+
+import (
+	"context"
+
+	"github.com/quorate/quorate/pkg/edit"
+)
+
+// A view is a page in the dialog, with the address #NAME?QUERY. The template NAME shows what
+// its function returns. While it is open it follows the cluster, unless it has an element with data-still.
+type view struct {
+	audience audience
+	show     func(context.Context, *question) (any, error)
+}
+
+// audience is who may open a view. The daemon still judges each request that the view makes.
+type audience bool
+
+const (
+	accountsOnly audience = false
+	linksToo     audience = true
+)
+
+func newView[T any](a audience, show func(context.Context, *question) (T, error)) view {
+	return view{a, func(ctx context.Context, q *question) (any, error) { return show(ctx, q) }}
+}
+
+var views = map[string]view{
+	"about":       newView(linksToo, resourceView),
+	"agents":      newView(accountsOnly, agentsView),
+	"constraints": newView(linksToo, constraintsView),
+	"diff":        newView(linksToo, diffView),
+	"form":        newView(accountsOnly, formView),
+	"log":         newView(linksToo, logView),
+	"node":        newView(linksToo, nodeView),
+	"options":     newView(linksToo, optionsView),
+	"timeline":    newView(linksToo, timelineView),
+}
+
+// An operation is what a button or form with data-do=NAME asks for. It is previewed before it is made.
+type operation struct {
+	// change works out the request, for the preview and again when it is confirmed.
+	change func(context.Context, *question) (*edit.Change, error)
+	// preview, if set, names a template that gets the proposal and adds words or fields to the form of the preview.
+	preview string
+	// perform, if set, takes the place of applying the change, and returns what to tell the user.
+	perform func(context.Context, *question, *proposal) (string, error)
+}
+
+// operations has those that are not an [edit.Action].
+var operations = map[string]operation{}
+
+func operationOf(q *question) operation {
+	if op, ok := operations[q.text("do")]; ok {
+		return op
+	}
+	return operation{change: requestedChange}
+}
