@@ -196,7 +196,7 @@ func (d *Driver) monitorUnit(ctx context.Context, b *bus, op *lrmcore.Op, unit s
 	case len(found) > 0 && !op.KeepsProcesses():
 		return lrmcore.ErrGeneric, fmt.Sprintf("unit %s is %s, but these processes of it still run: %s", unit, s.active, proc.Describe(found, op.Hide)), nil
 	case s.active == "failed":
-		return lrmcore.NotRunning, fmt.Sprintf("unit %s has failed (%s)", unit, s.sub), nil
+		return lrmcore.NotRunning, b.whyDown(ctx, op, unit, "has failed"), nil
 	}
 	return lrmcore.NotRunning, "", nil
 }

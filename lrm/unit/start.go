@@ -37,7 +37,7 @@ func (d *Driver) startUnit(ctx context.Context, b *bus, r lrmcore.Result, unit s
 	}
 	s, err := b.settled(ctx, unit)
 	if err == nil && !s.running() {
-		r.RC, r.ExitReason = lrmcore.ErrGeneric, fmt.Sprintf("unit %s ended right after its start and is %s; see journalctl -u %[1]s", unit, s.active)
+		r.RC, r.ExitReason = lrmcore.ErrGeneric, b.whyDown(ctx, &r.Op, unit, "ended right after its start")
 	}
 	return r, err
 }

@@ -373,7 +373,7 @@ func (b *bus) activate(ctx context.Context, r lrmcore.Result, method, unit strin
 	}
 	s, err := b.settled(ctx, unit)
 	if err == nil && !s.running() {
-		r.RC, r.ExitReason = lrmcore.ErrGeneric, fmt.Sprintf("job %s of unit %s ended with %q and the unit is %s (%s)", method, unit, result, s.active, s.sub)
+		r.RC, r.ExitReason = lrmcore.ErrGeneric, b.whyDown(ctx, &r.Op, unit, cmp.Or(jobResults[result], "did not start"))
 	}
 	return r, err
 }

@@ -103,7 +103,7 @@ func (d *Daemon) checkedEdit(ctx context.Context, who apiserver.Caller, req *cli
 		case err != nil:
 			return reply(&client.Response{Code: cib.ExitCode(err), Error: err.Error() + "; nothing was changed"})
 		case req.Verb == access.VerbTryEdit && e.after != nil:
-			return reply(apiserver.JSON(d.hazards(ctx, before, e, req.Probe), nil))
+			return reply(apiserver.JSON(d.tryEdit(ctx, before, e, req.Probe), nil))
 		case req.Verb == access.VerbTryEdit, !e.acl.Unlimited() && e.after != nil && e.patch == nil:
 			return reply(&client.Response{})
 		}

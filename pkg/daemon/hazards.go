@@ -12,17 +12,45 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/config/hacf"
+	"github.com/quorate/quorate/pkg/edit"
 	"github.com/quorate/quorate/pkg/edit/hazard"
+	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/health/readiness"
 )
 
 // askAddresses asks a member for its addresses, a list of hazard.Own.
 const askAddresses = "addresses"
 
+// tryEdit judges an edit that is not made. An account that may read only a part also learns what the
+// rest speaks against it, but no name or value from there. Not for the owner goroutine.
+func (d *Daemon) tryEdit(ctx context.Context, before *cib.Element, e admitted, probe bool) hazard.Report {
+	r := d.hazards(ctx, before, e, probe)
+	if e.acl.ReadsAll(before) {
+		return r
+	}
+	if len(r.Hazards) == 0 && len(d.hazardsBetween(ctx, before, e.after, false, false).Hazards) > 0 {
+		r.Hazards = []string{"together with what this account may not read, the change is unsafe; ask an administrator"}
+	}
+	resolving.Lock()
+	defer resolving.Unlock()
+	if compute(before, func() error {
+		return edit.Foresee(&r, before, e.after, e.acl.Readable(before), func() (*health.Report, error) {
+			_, report, err := d.observer.assess(ctx)
+			return report, err
+		})
+	}) != nil { // its text may name anything
+		r.Hazards = append(r.Hazards, "what the cluster would do cannot be worked out for this account; ask an administrator")
+	}
+	return r
+}
+
 // hazards judges an edit as far as its account may read the documents. With probe it also asks the
 // network whether new addresses are free. Not for the owner goroutine.
-func (d *Daemon) hazards(ctx context.Context, before *cib.Element, e admitted, probe bool) (r hazard.Report) {
-	was, will := e.acl.Readable(before), e.acl.Readable(e.after)
+func (d *Daemon) hazards(ctx context.Context, before *cib.Element, e admitted, probe bool) hazard.Report {
+	return d.hazardsBetween(ctx, e.acl.Readable(before), e.acl.Readable(e.after), e.acl.ReadsAll(before), probe)
+}
+
+func (d *Daemon) hazardsBetween(ctx context.Context, was, will *cib.Element, nameNodes, probe bool) (r hazard.Report) {
 	differs := func(section string) bool {
 		return !cib.Equal(was.Path("configuration", section), will.Path("configuration", section))
 	}
@@ -42,7 +70,7 @@ func (d *Daemon) hazards(ctx context.Context, before *cib.Element, e admitted, p
 	newAddress := false
 	r.Hazards = hazard.Added(old, next, func() []hazard.Own {
 		newAddress = true
-		return d.ownAddresses(ctx, e.acl.ReadsAll(before))
+		return d.ownAddresses(ctx, nameNodes)
 	})
 	if probe && newAddress && len(r.Hazards) == 0 {
 		r.Hazards, r.Unchecked = readiness.TakenAddresses(ctx, was, will)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/edit/hazard"
 	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health"
 )
@@ -31,29 +32,40 @@ func (p *Proposal) CheckFitness(ctx context.Context, c *client.Client) error {
 	if err != nil {
 		return fmt.Errorf("asking whether the nodes are fit: %w", err)
 	}
-	p.judge(planned, report.Obstacles)
+	p.judge(misfits(planned, report))
 	return nil
+}
+
+// misfits returns the arrivals on nodes that the status calls unfit for them, or silent.
+func misfits(planned []arrival, report *health.Report) (out []hazard.Misfit) {
+	for _, a := range planned {
+		if slices.ContainsFunc(report.Nodes, func(n health.Node) bool { return n.Name == a.node && n.Late }) {
+			out = append(out, hazard.Misfit{Resource: a.resource, Node: a.node, Why: "it sends no heartbeats", Replaces: a.replaces})
+		}
+		for _, o := range report.Obstacles[a.node] {
+			if o.Resource == a.resource && (a.promotes || !o.HindersPromotion()) {
+				out = append(out, hazard.Misfit{Resource: a.resource, Node: a.node, Why: o.Text, Replaces: a.replaces, LosesWrites: a.replaces && o.Cause == finding.NotReplicating})
+			}
+		}
+	}
+	return out
 }
 
 // judge objects if a change that must not take anything down trades a working node for an unfit one, and
 // to any switchover to a replica that does not replicate: an agent cannot tell that from a failover.
 // Other obstacles are warnings, so that a node can always be taken out of service.
-func (p *Proposal) judge(planned []arrival, obstacles map[string][]finding.Obstacle) {
-	for _, a := range planned {
-		for _, o := range obstacles[a.node] {
-			if o.Resource != a.resource || o.HindersPromotion() && !a.promotes {
-				continue
-			}
-			to, text := &p.Warnings, fmt.Sprintf("%s would go to %s, which is unfit for it: %s", a.resource, a.node, o.Text)
-			switch {
-			case a.replaces && o.Cause == finding.NotReplicating:
-				to, text = &p.Objections, fmt.Sprintf("%s. Its promotion could lose acknowledged writes; repair it and run quorate doctor, or move %s to another node", text, a.resource)
-			case a.replaces && p.Guarded:
-				to, text = &p.Objections, text+"; after a repair, quorate doctor checks it again"
-			}
-			if !slices.Contains(*to, text) {
-				*to = append(*to, text)
-			}
+func (p *Proposal) judge(list []hazard.Misfit) {
+	for _, m := range list {
+		to, text := &p.Warnings, fmt.Sprintf("%s would go to %s, which is unfit for it: %s", cmp.Or(m.Resource, hiddenResource), cmp.Or(m.Node, "another node"),
+			cmp.Or(m.Why, "an account that may read everything sees why"))
+		switch {
+		case m.LosesWrites:
+			to, text = &p.Objections, fmt.Sprintf("%s. Its promotion could lose acknowledged writes; repair it and run quorate doctor, or move %s to another node", text, cmp.Or(m.Resource, "it"))
+		case m.Replaces && p.Guarded:
+			to, text = &p.Objections, text+"; after a repair, quorate doctor checks it again"
+		}
+		if !slices.Contains(*to, text) {
+			*to = append(*to, text)
 		}
 	}
 }

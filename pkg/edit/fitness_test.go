@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/finding"
+	"github.com/quorate/quorate/pkg/health"
 )
 
 func TestPreviewsKnowUnfitNodes(t *testing.T) {
@@ -29,7 +30,7 @@ func TestPreviewsKnowUnfitNodes(t *testing.T) {
 	} {
 		p := s.propose(c.request, "a", "")
 		planned, err := p.ownArrivals()
-		p.judge(planned, map[string][]finding.Obstacle{c.unfit: {{Resource: "y", Cause: c.cause, Text: "broken"}}})
+		p.judge(misfits(planned, &health.Report{Obstacles: map[string][]finding.Obstacle{c.unfit: {{Resource: "y", Cause: c.cause, Text: "broken"}}}}))
 		if err != nil || len(p.Objections) != c.objections || len(p.Warnings) != c.warnings {
 			t.Errorf("%s: objections %q, warnings %q, %v", c.name, p.Objections, p.Warnings, err)
 		}

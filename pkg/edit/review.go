@@ -42,6 +42,8 @@ func (p *Proposal) Review(ctx context.Context, c *client.Client, probe bool) (*h
 	report, err := Hazards(ctx, c, p.Plan.Op(""), probe)
 	if report != nil {
 		p.Objections = append(p.Objections, report.Hazards...)
+		p.objectToOutages(p.Plan.Result, report.Outages)
+		p.judge(report.Misfits)
 	}
 	return report, err
 }

@@ -25,8 +25,34 @@ import (
 type Report struct {
 	// Hazards are sentences with their remedies.
 	Hazards []string `json:"hazards,omitempty"`
-	// Unchecked say why a new address could not be probed.
+	// Unchecked say what could not be judged, as when a new address could not be probed.
 	Unchecked []string `json:"unchecked,omitempty"`
+	// Outages and Misfits are only for an account that cannot work them out, because it may read only a part.
+	Outages []Outage `json:"outages,omitempty"`
+	Misfits []Misfit `json:"misfits,omitempty"`
+}
+
+// Outage is a running primitive that a change would leave running nowhere. Resource is "" if roles hide it.
+type Outage struct {
+	Resource string   `json:"resource,omitempty"`
+	Parents  []string `json:"parents,omitempty"`
+	Nodes    []string `json:"nodes,omitempty"`
+	// Demoted: it would go on running, but be promoted nowhere.
+	Demoted bool `json:"demoted,omitempty"`
+	// Meant: the new configuration disables it, or no longer has it.
+	Meant bool `json:"meant,omitempty"`
+	// Helper: it is a fence device, a check or the director, which no client uses.
+	Helper bool `json:"helper,omitempty"`
+}
+
+// Misfit is a primitive that a change would send to a node that is unfit for it. What roles hide is "".
+type Misfit struct {
+	Resource string `json:"resource,omitempty"`
+	Node     string `json:"node,omitempty"`
+	Why      string `json:"why,omitempty"`
+	// Replaces: it gives up a working node for that. LosesWrites: it is promoted on a replica that does not replicate.
+	Replaces    bool `json:"replaces,omitempty"`
+	LosesWrites bool `json:"loses_writes,omitempty"`
 }
 
 // Setup is what matters of a configuration and its voters.

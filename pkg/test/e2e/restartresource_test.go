@@ -57,7 +57,7 @@ func TestStandbyThatIsUndoneFails(t *testing.T) {
 	const owner = "litsha21"
 	c.write(owner, "/etc/ha.d/resource.d/slow", heldStopScript, 0o755)
 	c.ok(owner, "quorate", "resource", "add", "slow", "heartbeat:slow", "--avoid", "litsha22", "--avoid", "litsha23", "--op", "stop.timeout=10m", "--force")
-	c.expectExit(owner, 1, `quorate node standby & until [ -e /run/stopping ]; do sleep 0.1; done
+	c.expectExit(owner, 1, `quorate node standby --force & until [ -e /run/stopping ]; do sleep 0.1; done
 quorate node online --no-wait; rm /run/slow; wait $!`, "another command has undone this")
 }
 

@@ -1,0 +1,80 @@
+package unit
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/quorate/quorate/lrm/complaint"
+	"github.com/quorate/quorate/lrm/lrmcore"
+	"github.com/quorate/quorate/lrm/proc"
+	"github.com/quorate/quorate/pkg/auth/mask"
+)
+
+// journalTime bounds the look at the journal, because the recovery waits for it.
+const journalTime = 500 * time.Millisecond
+
+// jobResults and serviceResults put into words how a job has ended, and a service's Result=.
+var (
+	jobResults = map[string]string{
+		"dependency": "did not start, because a unit that it requires has failed",
+		"timeout":    "did not start within its job's timeout",
+		"canceled":   "did not start, because another job has replaced the start",
+		"assert":     "did not start, because an Assert…= of it does not hold",
+	}
+	serviceResults = map[string]string{
+		"timeout":         "timed out",
+		"oom-kill":        "out of memory",
+		"start-limit-hit": "started too often",
+		"watchdog":        "missed its watchdog",
+		"resources":       "systemd could not set its process up",
+		"protocol":        "it does not behave as its Type= says",
+	}
+)
+
+// whyDown says why a unit does not run: first in its program's own words, if it has logged any.
+func (b *bus) whyDown(ctx context.Context, op *lrmcore.Op, unit, what string) string {
+	ctx, cancel := context.WithTimeout(ctx, min(journalTime, op.Timeout/8))
+	defer cancel()
+	service, _ := b.service(ctx, unit, "Result", "ExecMainStatus") // the failure counts without its details
+	if how := howEnded(service); how != "" {
+		what += ": " + how
+	}
+	if said := b.lastWords(ctx, op, unit); said != "" {
+		return fmt.Sprintf("%s (%s %s)", said, unit, what)
+	}
+	return fmt.Sprintf("%s %s; see journalctl -u %[1]s", unit, what)
+}
+
+func howEnded(service properties) string {
+	status, _ := service["ExecMainStatus"].Value().(int32) // 0 if a command before the main one has failed
+	switch result := service.text("Result"); {
+	case result == "exit-code" && status != 0:
+		return fmt.Sprintf("exit code %d", status)
+	case result == "signal", result == "core-dump":
+		return "killed by " + cmp.Or(unix.SignalName(syscall.Signal(status)), "a signal")
+	default:
+		return serviceResults[result]
+	}
+}
+
+// lastWords returns the line of a unit's latest run that most likely names the cause, or "".
+func (b *bus) lastWords(ctx context.Context, op *lrmcore.Op, unit string) string {
+	if op.Name == "monitor" { // what a service has logged in weeks of work is seldom the cause, and may be its users' data
+		return ""
+	}
+	all, _ := b.properties(ctx, unit, systemdUnit, "InvocationID")
+	run, _ := all["InvocationID"].Value().([]byte)
+	if len(run) == 0 {
+		return ""
+	}
+	rc, output, err := proc.Program{File: "/bin/journalctl", Args: []string{"--quiet", "--output=cat", "--lines=40", fmt.Sprintf("_SYSTEMD_INVOCATION_ID=%x", run)}}.Run(ctx)
+	if err != nil || rc != 0 {
+		return ""
+	}
+	return complaint.Line(mask.Masker{}.Text(op.Hide(output)))
+}
