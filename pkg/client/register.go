@@ -19,7 +19,17 @@ var (
 // Store replaces the register of a primitive if it still has the revision expect, which is 0 if there
 // is none. It returns the new revision when a quorum has it on disk. Only root may ask.
 func (c *Client) Store(ctx context.Context, primitive string, expect uint64, value string) (revision uint64, err error) {
-	resp, err := c.Do(ctx, &Request{Verb: VerbStore, Resource: primitive, Revision: expect, Edit: []byte(value)})
+	return c.store(ctx, &Request{Verb: VerbStore, Resource: primitive, Revision: expect, Edit: []byte(value)})
+}
+
+// Switchover is [Client.Store] for the target of a database's switchover; "" withdraws it.
+// It is for accounts that may write the database's resource.
+func (c *Client) Switchover(ctx context.Context, database string, expect uint64, node string) (revision uint64, err error) {
+	return c.store(ctx, &Request{Verb: VerbSwitchover, Resource: database, Revision: expect, Node: node})
+}
+
+func (c *Client) store(ctx context.Context, req *Request) (revision uint64, err error) {
+	resp, err := c.Do(ctx, req)
 	switch {
 	case err == nil:
 		return resp.Revision, nil

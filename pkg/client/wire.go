@@ -29,6 +29,9 @@ const (
 	// VerbStore writes Request.Edit into the register of the primitive Request.Resource, if that
 	// has Request.Revision. Response.Revision is the new one.
 	VerbStore = "store"
+	// VerbSwitchover is VerbStore for only one field of a database's record: it names Request.Node as
+	// the target of a switchover, or withdraws that if it is "".
+	VerbSwitchover = "switchover"
 	// VerbStatus returns Response.Status.
 	VerbStatus = "status"
 	// VerbAttr changes a transient attribute of Request.Node, of this node if

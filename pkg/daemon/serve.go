@@ -45,11 +45,11 @@ func (d apiNode) Serve(ctx context.Context, who apiserver.Caller, view access.Vi
 	case client.VerbEdit, access.VerbTryEdit:
 		return d.checkedEdit(ctx, who, req, reply)
 	case client.VerbStore:
-		return d.waitFor(ctx, reply, func(done func(*client.Response)) {
-			d.node.Store(req.Resource, req.Revision, string(req.Edit), func(revision uint64, code int, text string) {
-				done(&client.Response{Revision: revision, Code: code, Error: text})
-			})
-		})
+		return d.storeRecord(ctx, req, string(req.Edit), reply)
+	case client.VerbSwitchover:
+		return d.switchover(ctx, who, req, reply)
+	case access.VerbTryServices:
+		return reply(d.tryServices(ctx, who, req))
 	case access.VerbAgents:
 		return reply(apiserver.JSON(d.checks.agents(&d.opts).List(ctx, req.Agent), nil))
 	case access.VerbMetadata:

@@ -163,3 +163,13 @@ func ReportLines(reports []Report) (out []string) {
 	}
 	return out
 }
+
+// Only leaves other services out of reports; "" keeps all.
+func Only(name string, reports []Report) []Report {
+	out := []Report{}
+	for _, r := range reports {
+		r.Services = slices.DeleteFunc(slices.Clone(r.Services), func(s ServiceReport) bool { return name != "" && s.Name != name })
+		out = append(out, r)
+	}
+	return out
+}

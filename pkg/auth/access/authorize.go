@@ -79,8 +79,22 @@ func mayWrite(acl *cib.ACL, root *cib.Element, req *client.Request, node string)
 		return need(req.Attr != nil && mayUpdate(acl, root, node, req.Attr), "no role lets this user change that attribute of %s in that way", node)
 	case client.VerbCleanup:
 		return need(mayCleanUp(acl, root, node, req.Resources()), "this needs write access to the lrm_resource of each resource")
+	case client.VerbSwitchover:
+		return need(mayWriteResource(acl, root, req.Resource), "this needs write access to the resource of the database")
 	}
 	return need(acl.WritesAnything(), "no role lets this user change anything")
+}
+
+// mayWriteResource reports whether the account may write all of a primitive, and so could stop it as well.
+func mayWriteResource(acl *cib.ACL, root *cib.Element, id string) (may bool) {
+	access := acl.Access(root)
+	root.Path("configuration", "resources").Walk(func(e *cib.Element) bool {
+		if e.Name == "primitive" && e.ID() == id {
+			may = e.Walk(func(e *cib.Element) bool { return access[e] == cib.AccessWrite })
+		}
+		return true
+	})
+	return may
 }
 
 // mayUpdate judges the update of an attribute by its nvpair, as it is and as it would be, whether

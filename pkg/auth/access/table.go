@@ -74,6 +74,9 @@ const (
 	VerbAgents = "agents"
 	// VerbMetadata takes the name of an installed agent and returns its metadata in Response.XML.
 	VerbMetadata = "metadata"
+	// VerbTryServices is VerbTryEdit for virtual services, and returns the objections as sentences.
+	// With Request.Probe the daemon tries their checks and addresses, which the console has no rights for.
+	VerbTryServices = "try-services"
 )
 
 // Requests has the rule of every verb that the daemon answers.
@@ -99,6 +102,9 @@ var Requests = map[string]Rule{
 	VerbTryEdit:        {Write, Socket | Port | Session},
 	client.VerbAttr:    {Write, Socket | Session},
 	client.VerbCleanup: {Write, Socket | Session},
+
+	client.VerbSwitchover: {Write, Socket | Session},
+	VerbTryServices:       {Write, Session},
 
 	client.VerbStandby:       {Operate, Socket},
 	client.VerbTakeover:      {Operate, Socket},

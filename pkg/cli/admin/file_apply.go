@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/pkg/edit"
 	"github.com/quorate/quorate/pkg/edit/clusterfile"
 	"github.com/quorate/quorate/pkg/lvs"
+	lvsop "github.com/quorate/quorate/pkg/lvs/operate"
 	"github.com/quorate/quorate/pkg/postgres/definition"
 	"github.com/quorate/quorate/pkg/postgres/overview"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
@@ -280,7 +281,7 @@ func (a *applier) review(ctx context.Context, w *work) (objections []string, err
 	// What asks the network is asked before the first step, and not of a cluster that is half changed.
 	if probe := !a.DryRun && !a.Force; !a.prepared {
 		unstored := slices.ContainsFunc(w.secrets, func(s secret) bool { return s.Resource == lvs.DirectorID })
-		objections = append(objections, Objections(ctx, p.Live, p.Want, probe && !unstored)...)
+		objections = append(objections, lvsop.Objections(ctx, p.Live, p.Want, probe && !unstored)...)
 		rejected, err := checkDatabases(ctx, &a.Runner, p.Live, p.Want)
 		return append(objections, rejected...), err
 	}

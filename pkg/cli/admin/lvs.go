@@ -3,8 +3,7 @@ package admin
 import (
 	"cmp"
 	"context"
-	"slices"
-	"strings"
+	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/runner"
 	"github.com/quorate/quorate/pkg/edit"
 	"github.com/quorate/quorate/pkg/lvs"
+	lvsop "github.com/quorate/quorate/pkg/lvs/operate"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
@@ -52,32 +52,18 @@ func newChanger(env *cli.Env, c *cobra.Command) *changer {
 	return ch
 }
 
-// change edits the definitions. See [changer.store].
-func (c *changer) change(ctx context.Context, title string, f func(*lvs.Setup) error) ([]lvs.Report, error) {
-	return c.store(ctx, title, func(root *cib.Element) (*cib.Element, error) { return edited(root, f) })
-}
-
-// define is [changer.change] for add and set, which also choose what the service's
-// addresses do without quorum.
-func (c *changer) define(ctx context.Context, title, name, withoutQuorum string, f func(*lvs.Setup) error) ([]lvs.Report, error) {
-	return c.store(ctx, title, func(root *cib.Element) (*cib.Element, error) {
-		want, err := edited(root, f)
-		if err != nil {
-			return nil, err
+// operate is [changer.store] for an operation.
+func (c *changer) operate(ctx context.Context, o *lvsop.Operation) ([]lvs.Report, error) {
+	return c.store(ctx, o.Title, func(root *cib.Element) (*cib.Element, error) {
+		want, err := o.Want(ctx, root)
+		for _, text := range o.Warnings {
+			fmt.Fprintln(c.Env.Stderr, "warning:", text)
 		}
-		setup := lvs.Stored(want)
-		e := lvs.NewEditor(want)
-		c.notes, err = e.SetWithoutQuorum(root, *setup.Find(name), withoutQuorum)
-		return e.Root(), err
+		if c.notes, c.missing = o.Notes, o.Missing; o.Last != "" && !c.Force {
+			return nil, exitcode.Errorf(exitcode.Unsafe, "%s. If this is intended, add --force.", o.Last)
+		}
+		return want, err
 	})
-}
-
-func edited(root *cib.Element, f func(*lvs.Setup) error) (*cib.Element, error) {
-	setup := lvs.Stored(root) // the edit may be the fix; Write validates the result
-	if err := f(&setup); err != nil {
-		return nil, err
-	}
-	return lvs.Write(root, setup)
 }
 
 // store makes a change and returns the directors' reports once all have it in force. There
@@ -97,14 +83,8 @@ func (c *changer) store(ctx context.Context, title string, f func(*cib.Element) 
 		if c.whole {
 			change = edit.Replacement(title, root, want)
 		}
-		change.Notes, change.Objections = c.notes, append(change.Objections, Objections(ctx, root, want, !c.DryRun && !c.Force)...)
-		for _, s := range c.setup.Services {
-			old := c.before.Find(s.Name)
-			changed := func(setting string) bool { return old == nil || old.Get(setting) != s.Get(setting) }
-			if virtual, _ := s.Floating(); virtual.IsValid() && slices.ContainsFunc([]string{"address", "nic", "netmask", "floating"}, changed) {
-				change.Subject = lvs.NewEditor(want).Holder(virtual).ID()
-			}
-		}
+		change.Notes, change.Objections = c.notes, append(change.Objections, lvsop.Objections(ctx, root, want, !c.DryRun && !c.Force)...)
+		change.Subject = cmp.Or(lvsop.Subject(change), change.Subject)
 		if c.DryRun {
 			change.AssumeChecksPass()
 		}
@@ -114,15 +94,4 @@ func (c *changer) store(ctx context.Context, title string, f func(*cib.Element) 
 		return nil, err
 	}
 	return AwaitDirectors(ctx, &c.Runner, c.missing)
-}
-
-func findService(setup *lvs.Setup, name string) (*lvs.Service, error) {
-	if s := setup.Find(name); s != nil {
-		return s, nil
-	}
-	var names []string
-	for _, s := range setup.Services {
-		names = append(names, s.Name)
-	}
-	return nil, exitcode.Errorf(exitcode.NoSuchObject, "there is no virtual service %q in the CIB; known: %s", name, cmp.Or(strings.Join(names, ", "), "none"))
 }

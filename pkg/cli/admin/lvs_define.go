@@ -2,9 +2,7 @@ package admin
 
 import (
 	"cmp"
-	"context"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -12,7 +10,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/lvs"
-	"github.com/quorate/quorate/pkg/lvs/ldirectord"
+	lvsop "github.com/quorate/quorate/pkg/lvs/operate"
 )
 
 const syntaxHelp = `A real server is 'HOST[:PORT] [OPTION=VALUE]...', with the options weight,
@@ -49,63 +47,21 @@ func bindServiceDefinition(f *pflag.FlagSet) *serviceFlags {
 	return d
 }
 
-// quorumChoice returns the value of --without-quorum, or "" if the flag is not given.
-func (d *serviceFlags) quorumChoice() string {
-	if !d.flags.Changed("without-quorum") {
-		return ""
-	}
-	return cmp.Or(d.withoutQuorum, "stop")
-}
-
-// applyTo changes what the flags name.
-func (d *serviceFlags) applyTo(ctx context.Context, env *cli.Env, setup *lvs.Setup, s *lvs.Service) error {
-	old := lvs.Service{Settings: maps.Clone(s.Settings), Reals: s.Reals}
+// definition returns what the flags name.
+func (d *serviceFlags) definition() lvsop.Definition {
+	out := lvsop.Definition{Settings: map[string]string{}, Reals: d.reals, Removed: d.removed, Checks: d.checks, SyncID: d.syncID}
 	for _, x := range lvs.Settings {
 		if f := d.flags.Lookup(x.Name); f.Changed {
-			s.Settings[x.Name] = f.Value.String()
+			out.Settings[x.Name] = f.Value.String()
 		}
 	}
 	if d.flags.Changed("sync") {
-		setup.Sync = d.sync
+		out.Sync = &d.sync
 	}
-	setup.SyncID = cmp.Or(d.syncID, setup.SyncID)
-	if d.flags.Changed("check") {
-		s.Checks = slices.DeleteFunc(slices.Clone(d.checks), func(c string) bool { return c == "" })
+	if d.flags.Changed("without-quorum") {
+		out.WithoutQuorum = cmp.Or(d.withoutQuorum, "stop")
 	}
-	for _, text := range d.removed {
-		if err := editServer(setup, s.Name, text, func(*lvs.Real) bool { return false }); err != nil {
-			return err
-		}
-	}
-	given := lvs.Service{Name: s.Name, Settings: s.Settings, Reals: d.reals}
-	notes, err := given.Resolve(&old, ldirectord.Resolver(ctx))
-	if err != nil {
-		return err
-	}
-	for _, note := range notes {
-		fmt.Fprintln(env.Stderr, "warning:", note)
-	}
-	var added []string
-	for _, text := range given.Reals {
-		r, err := lvs.ParseReal(text)
-		if err != nil {
-			return err
-		}
-		redefine := func(old *lvs.Real) bool {
-			r.Drained = r.Drained || old.Drained
-			if r.Name == "" {
-				r.Name = old.Name
-			}
-			*old = r
-			return true
-		}
-		same := r
-		if same.Addr = s.Endpoint(r); !s.EditReals(same, redefine) {
-			added = append(added, text)
-		}
-	}
-	s.Reals = append(s.Reals, added...)
-	return nil
+	return out
 }
 
 func newLVSAdd(env *cli.Env) *cobra.Command {
@@ -124,22 +80,12 @@ connection sync and the kernel settings. It prints what the real servers need.
 	d, ch := bindServiceDefinition(c.Flags()), newChanger(env, c)
 	_ = c.Flags().MarkHidden("address")
 	c.RunE = func(cmd *cobra.Command, args []string) error {
-		reports, err := ch.define(cmd.Context(), "Add virtual service "+args[0], args[0], d.quorumChoice(), func(setup *lvs.Setup) error {
-			s := lvs.Service{Name: args[0], Settings: map[string]string{"address": args[1]}}
-			err := d.applyTo(cmd.Context(), env, setup, &s)
-			if s.Anycast().IsValid() {
-				for name, value := range lvs.AnycastDefaults {
-					s.Settings[name] = cmp.Or(s.Settings[name], value)
-				}
-			}
-			setup.Services = append(setup.Services, s)
-			return err
-		})
+		reports, err := ch.operate(cmd.Context(), lvsop.Add(args[0], args[1], d.definition()))
 		if err != nil {
 			return err
 		}
 		ch.summarise(args[0], reports)
-		printAdvice(env.Stdout, ch.setup, args[0], reports)
+		lvsop.Advise(env.Stdout, ch.setup, args[0], reports)
 		return inService(&ch.Runner, ch.before, ch.setup, reports)
 	}
 	return c
@@ -160,19 +106,13 @@ redefines it, --check replaces all checks, and an empty value restores a default
 	c.Flags().StringArrayVar(&d.removed, "remove-real", nil, "remove this real `SERVER` and drop its connections")
 	ch := newChanger(env, c)
 	c.RunE = func(cmd *cobra.Command, args []string) error {
-		reports, err := ch.define(cmd.Context(), "Change virtual service "+args[0], args[0], d.quorumChoice(), func(setup *lvs.Setup) error {
-			s, err := findService(setup, args[0])
-			if err != nil {
-				return err
-			}
-			return d.applyTo(cmd.Context(), env, setup, s)
-		})
+		reports, err := ch.operate(cmd.Context(), lvsop.Set(args[0], d.definition()))
 		if err != nil {
 			return err
 		}
 		ch.summarise(args[0], reports)
 		if slices.ContainsFunc([]string{"real", "method", "address", "gateway", "anycast"}, c.Flags().Changed) {
-			printAdvice(env.Stdout, ch.setup, args[0], reports)
+			lvsop.Advise(env.Stdout, ch.setup, args[0], reports)
 		}
 		return inService(&ch.Runner, ch.before, ch.setup, reports)
 	}
@@ -187,11 +127,7 @@ func newLVSRemove(env *cli.Env) *cobra.Command {
 	}
 	ch := newChanger(env, c)
 	c.RunE = func(cmd *cobra.Command, args []string) error {
-		_, err := ch.change(cmd.Context(), "Remove virtual service "+args[0], func(setup *lvs.Setup) error {
-			_, err := findService(setup, args[0])
-			ch.notes = setup.Remove(args[0])
-			return err
-		})
+		_, err := ch.operate(cmd.Context(), lvsop.Remove(args[0]))
 		return err
 	}
 	return c
@@ -199,7 +135,7 @@ func newLVSRemove(env *cli.Env) *cobra.Command {
 
 // summarise prints the servers of a service, or of all for "".
 func (c *changer) summarise(name string, reports []lvs.Report) {
-	for _, line := range lvs.ReportLines(Only(name, reports)) {
+	for _, line := range lvs.ReportLines(lvs.Only(name, reports)) {
 		fmt.Fprintln(c.Env.Stdout, line)
 	}
 	if s := c.setup.Find(name); s != nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/lvs"
+	lvsop "github.com/quorate/quorate/pkg/lvs/operate"
 	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
@@ -67,10 +68,10 @@ few seconds old.`,
 }
 
 func statusOf(root *cib.Element, name string) (status, error) {
-	s := status{Findings: []fault{}, Directors: Only(name, lvs.ReadReports(root))}
+	s := status{Findings: []fault{}, Directors: lvs.Only(name, lvs.ReadReports(root))}
 	services := lvs.ByService(s.Directors)
 	setup := lvs.Stored(root) // the directors report wrong definitions
-	if _, err := findService(&setup, name); err != nil && name != "" && len(services) == 0 {
+	if _, err := lvsop.Find(&setup, name); err != nil && name != "" && len(services) == 0 {
 		return s, err
 	}
 	s.defined = setup.Services

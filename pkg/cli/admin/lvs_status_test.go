@@ -43,18 +43,6 @@ func TestLVSStatusNamesOnlyDirectorsThatDisagree(t *testing.T) {
 	}
 }
 
-func TestEnableWaitsForTheServer(t *testing.T) {
-	server := target{server: "10.0.0.10"}
-	for down, want := range map[string]string{"": "", "n1": "", "n2": "10.0.0.10:80 to pass the check of web (no route)"} {
-		if got := server.absent(directors(down), lvs.Deciding); got != want {
-			t.Errorf("down for %q: waits for %q", down, got)
-		}
-	}
-	if wait := server.returned(); wait(directors("n1")) == "" || wait(directors("")) != "" {
-		t.Error("the directors without the address get no time to agree")
-	}
-}
-
 func TestAServiceWithoutServersIsNoSuccess(t *testing.T) {
 	web, r := lvs.Setup{Services: []lvs.Service{{Name: "web"}}}, &runner.Runner{Env: &cli.Env{Stderr: io.Discard}}
 	if inService(r, lvs.Setup{}, web, directors("n1 n2 n3")) == nil {

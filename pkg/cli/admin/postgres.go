@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/source"
 	"github.com/quorate/quorate/pkg/edit"
 	"github.com/quorate/quorate/pkg/lvs"
+	lvsop "github.com/quorate/quorate/pkg/lvs/operate"
 	"github.com/quorate/quorate/pkg/postgres/definition"
 	"github.com/quorate/quorate/pkg/postgres/operate"
 	"github.com/quorate/quorate/pkg/postgres/overview"
@@ -87,7 +88,7 @@ func databaseAddressObjections(ctx context.Context, live, want *cib.Element) (ob
 				}
 			}
 		}
-		objections = append(objections, addressObjections(ctx, live, want, definition.Servers(want, spec), "check the address")...)
+		objections = append(objections, lvsop.AddressObjections(ctx, live, want, definition.Servers(want, spec), "check the address")...)
 	}
 	return objections
 }

@@ -1,14 +1,11 @@
 package admin
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"maps"
-	"net"
 	"slices"
-	"strconv"
 	"strings"
 	"text/tabwriter"
 
@@ -71,25 +68,11 @@ func newPostgresStatus(env *cli.Env) *cobra.Command {
 func printDatabase(out io.Writer, d *overview.Database) {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	defer w.Flush()
-	fmt.Fprintf(w, "%s: PostgreSQL %s, durability %s", d.Name, plain.Line(cmp.Or(d.Server(d.Primary).Version, strconv.Itoa(d.Version))), d.Durability)
-	for i, a := range []overview.Address{d.Address, d.ReadAddress} {
-		if a.IP != "" {
-			fmt.Fprintf(w, ", %s%s on %s", []string{"", "reads at "}[i], net.JoinHostPort(a.IP, strconv.Itoa(d.Port)), cmp.Or(a.Node, "no node"))
-		}
-	}
+	fmt.Fprintf(w, "%s: %s", d.Name, plain.Line(d.Summary()))
 	fmt.Fprintln(w, "\n  NODE\tROLE\tTIMELINE\tLAG\tSYNC\tPENDING RESTART")
 	for _, s := range d.Servers {
-		timeline, lag := "-", "-"
-		if s.Timeline != 0 {
-			timeline = fmt.Sprint(s.Timeline)
-		}
-		if s.Lag != nil {
-			lag = overview.Bytes(*s.Lag)
-		}
-		if s.ReplayDelay >= 1 {
-			lag += fmt.Sprintf(" (%.0f s)", s.ReplayDelay)
-		}
-		fmt.Fprintf(w, "  %s\t%s\t%s\t%s\t%s\t%s\n", s.Node, plain.Line(string(s.Role)), timeline, lag, cmp.Or(s.Sync, "-"), plain.Line(cmp.Or(strings.Join(s.PendingRestart, ", "), "-")))
+		c := s.Cells()
+		fmt.Fprintf(w, "  %s\t%s\t%s\t%s\t%s\t%s\n", s.Node, plain.Line(string(s.Role)), c.Timeline, c.Lag, c.Sync, plain.Line(c.PendingRestart))
 	}
 	for _, p := range d.Problems {
 		if fmt.Fprintln(w, "!", plain.Line(p.Text)); p.Remedy != "" {

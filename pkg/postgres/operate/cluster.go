@@ -25,6 +25,8 @@ import (
 // Cluster is the running cluster, reached through the local daemon.
 type Cluster struct {
 	RunDir string
+	// Dial, if set, connects in place of RunDir, as the console does in a visitor's name.
+	Dial func() (*client.Client, error)
 	// Timeout bounds each wait. A copy that advances does not count against it.
 	Timeout time.Duration
 	// Progress gets a line for each step.
@@ -47,9 +49,16 @@ func Choose(root *cib.Element, name string) (string, error) {
 	}
 }
 
+func (c Cluster) dial() (*client.Client, error) {
+	if c.Dial != nil {
+		return c.Dial()
+	}
+	return client.Dial(c.RunDir)
+}
+
 // Document returns the live CIB.
 func (c Cluster) Document(ctx context.Context) (*cib.Element, error) {
-	conn, err := client.Dial(c.RunDir)
+	conn, err := c.dial()
 	if err != nil {
 		return nil, err
 	}
@@ -65,6 +74,8 @@ type Step struct {
 	// Node is the server that it concerns.
 	Node   string
 	record postgres.Record
+	// switches: only the record's Wanted changes, which needs no root.
+	switches bool
 }
 
 // Planner works a step out for the cluster as it is now.
@@ -87,7 +98,7 @@ func (c Cluster) Plan(ctx context.Context, name string, plan Planner) (Step, *ov
 // Take stores a step, which it works out anew if the record changes meanwhile. It returns
 // the database as it was before, with the revision of the record that has the step.
 func (c Cluster) Take(ctx context.Context, name string, plan Planner) (Step, *overview.Database, error) {
-	conn, err := client.Dial(c.RunDir)
+	conn, err := c.dial()
 	if err != nil {
 		return Step{}, nil, err
 	}
@@ -97,7 +108,11 @@ func (c Cluster) Take(ctx context.Context, name string, plan Planner) (Step, *ov
 		if err != nil {
 			return step, d, err
 		}
-		d.State.Revision, err = conn.Store(ctx, name, d.State.Revision, definition.EncodeRecord(step.record))
+		if step.switches {
+			d.State.Revision, err = conn.Switchover(ctx, name, d.State.Revision, step.record.Wanted)
+		} else {
+			d.State.Revision, err = conn.Store(ctx, name, d.State.Revision, definition.EncodeRecord(step.record))
+		}
 		switch {
 		case errors.Is(err, client.ErrUnknownOutcome):
 			return step, d, fmt.Errorf("%s: the cluster may still do that; see quorate postgres status: %w", step.Title, err)

@@ -60,7 +60,7 @@ func Restart(node string) Planner {
 			return Step{}, refusal("there is nothing to restart: %s", trouble(d, s))
 		}
 		title := fmt.Sprintf("Restart the %s of %s on %s", s.Role, d.Name, s.Node)
-		return Step{title, s.Node, d.State.Record.WithRequest(s.Node, postgres.RequestRestart)}, nil
+		return Step{title, s.Node, d.State.Record.WithRequest(s.Node, postgres.RequestRestart), false}, nil
 	}
 }
 
@@ -79,7 +79,7 @@ func Rebuild(node string) Planner {
 			return Step{}, refusal("%s; wait for that", trouble(d, s))
 		}
 		title := fmt.Sprintf("Set %s on %s aside, and copy it from %s", d.Data, s.Node, d.Primary)
-		return Step{title, s.Node, d.State.Record.WithRequest(s.Node, postgres.RequestRebuild)}, nil
+		return Step{title, s.Node, d.State.Record.WithRequest(s.Node, postgres.RequestRebuild), false}, nil
 	}
 }
 

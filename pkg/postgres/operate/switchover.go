@@ -50,7 +50,7 @@ func Switchover(node string) Planner {
 			}
 			record := d.State.Record
 			record.Wanted = s.Node
-			return Step{fmt.Sprintf("Switch %s over from %s to %s", d.Name, d.Primary, s.Node), s.Node, record}, nil
+			return Step{fmt.Sprintf("Switch %s over from %s to %s", d.Name, d.Primary, s.Node), s.Node, record, true}, nil
 		}
 		return Step{}, refusal("%s stays the primary of %s: %s", d.Primary, d.Name, cmp.Or(strings.Join(reasons, "; "), "there is no standby"))
 	}
@@ -136,7 +136,7 @@ func ForcePromotion(node string) Planner {
 		if former := d.State.Record.Primary; former != "" && former != s.Node {
 			title += "; if " + former + " returns, set its data aside and copy it"
 		}
-		return Step{title, s.Node, d.State.Record.Forced(s.Node, s.Status.Report)}, nil
+		return Step{title, s.Node, d.State.Record.Forced(s.Node, s.Status.Report), false}, nil
 	}
 }
 
@@ -177,5 +177,5 @@ func (c Cluster) AwaitPrimary(ctx context.Context, step Step, before *overview.D
 func withdraw(_ *cib.Element, d *overview.Database) (Step, error) {
 	record := d.State.Record
 	record.Wanted = ""
-	return Step{Title: "Withdraw the switchover", record: record}, nil
+	return Step{Title: "Withdraw the switchover", record: record, switches: true}, nil
 }

@@ -123,8 +123,10 @@ func (g *gateway) overConsole(ticket string, req client.Request) client.Response
 func sample(verb string, n int) client.Request {
 	req := client.Request{Verb: verb, Node: "absent"}
 	switch verb {
-	case client.VerbEdit, access.VerbTryEdit:
+	case client.VerbEdit, access.VerbTryEdit, access.VerbTryServices:
 		req.Edit = cib.EncodeOp(cib.Op{Verb: cib.VerbModify, XML: cib.New("primitive", "id", "open", "description", fmt.Sprint(n))})
+	case client.VerbSwitchover:
+		req.Resource = "open"
 	case client.VerbAttr:
 		req.Attr = &client.AttrUpdate{Name: "x", Value: new("1")}
 	case client.VerbAttrs, client.VerbExclusion:

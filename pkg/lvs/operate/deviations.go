@@ -1,18 +1,16 @@
-package admin
+package operate
 
 import (
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/pkg/lvs"
 	"github.com/quorate/quorate/pkg/lvs/ipvs"
-	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
-// deviations says where directors do something else than a service's definition asks for.
-func deviations(s lvs.Service, reports []lvs.Report) (out []string) {
+// Deviations says where directors do something else than a service's definition asks for.
+func Deviations(s lvs.Service, reports []lvs.Report) (out []string) {
 	v, err := s.Compile()
 	if err != nil {
 		return nil
@@ -21,7 +19,7 @@ func deviations(s lvs.Service, reports []lvs.Report) (out []string) {
 		v.Service.Destinations = append(v.Service.Destinations, r.Destination)
 	}
 	var emulating []string
-	for _, r := range Only(s.Name, reports) {
+	for _, r := range lvs.Only(s.Name, reports) {
 		switch {
 		case len(r.Services) == 0:
 		case r.Backend == "nftables":
@@ -37,10 +35,4 @@ func deviations(s lvs.Service, reports []lvs.Report) (out []string) {
 		}
 	}
 	return out
-}
-
-func printDeviations(w io.Writer, s lvs.Service, reports []lvs.Report) {
-	for _, line := range deviations(s, reports) {
-		fmt.Fprintln(w, "Note:", plain.Line(line))
-	}
 }

@@ -1,4 +1,4 @@
-package admin
+package operate
 
 import (
 	"context"
@@ -15,10 +15,10 @@ import (
 	"github.com/quorate/quorate/pkg/lvs"
 )
 
-// addressObjections tries new and changed floating addresses on this node. One that cannot
+// AddressObjections tries new and changed floating addresses on this node. One that cannot
 // start would drag the addresses that are tied to it from director to director. A node
 // that is not among their possible holders need not have their networks.
-func addressObjections(ctx context.Context, live, want *cib.Element, holders []string, remedy string) (out []string) {
+func AddressObjections(ctx context.Context, live, want *cib.Element, holders []string, remedy string) (out []string) {
 	self, _ := os.Hostname()
 	mayHold := slices.Contains(holders, strings.ToLower(self))
 	before, after := lvs.NewEditor(live), lvs.NewEditor(want)

@@ -1,4 +1,4 @@
-package admin
+package operate
 
 import (
 	"context"
@@ -15,9 +15,6 @@ import (
 	"github.com/quorate/quorate/pkg/probe"
 )
 
-// This file is what the commands that change virtual services share: the objections to a
-// change, and the wait until every director has it in force.
-
 // Objections lists the harm that a valid change would do. Only with probe does it use the network.
 func Objections(ctx context.Context, live, want *cib.Element, probe bool) (out []string) {
 	before := lvs.Stored(live)
@@ -33,7 +30,7 @@ func Objections(ctx context.Context, live, want *cib.Element, probe bool) (out [
 				out = append(out, fmt.Sprintf("every director would answer for %s in its own network %s; an anycast address must be outside it", a, subnet))
 			}
 		}
-		serves := slices.ContainsFunc(Only(s.Name, reports), func(r lvs.Report) bool { return slices.ContainsFunc(r.Services, lvs.ServiceReport.Serves) })
+		serves := slices.ContainsFunc(lvs.Only(s.Name, reports), func(r lvs.Report) bool { return slices.ContainsFunc(r.Services, lvs.ServiceReport.Serves) })
 		switch revealed, err := s.WithSecrets(); {
 		case !probe || errors.Is(err, fs.ErrPermission): // only root can try a check that has a secret
 		case err != nil && reflect.DeepEqual(old, &s): // not the doing of this change
@@ -50,7 +47,7 @@ func Objections(ctx context.Context, live, want *cib.Element, probe bool) (out [
 		for _, r := range reports {
 			directors = append(directors, strings.ToLower(r.Node))
 		}
-		out = append(out, addressObjections(ctx, live, want, directors, "check the address and --nic")...)
+		out = append(out, AddressObjections(ctx, live, want, directors, "check the address and --nic")...)
 	}
 	return out
 }

@@ -1,0 +1,35 @@
+package daemon
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/auth/mask"
+	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/daemon/apiserver"
+	"github.com/quorate/quorate/pkg/lvs/operate"
+)
+
+// tryServices serves VerbTryServices. A check may run a program as root, so only those are tried that the
+// account may store, and the log names the account.
+func (d *Daemon) tryServices(ctx context.Context, who apiserver.Caller, req *client.Request) *client.Response {
+	e, err := admitEdit(d.replica.Root(), req.Edit, who)
+	if err != nil {
+		return &client.Response{Code: cib.ExitCode(err), Error: err.Error() + "; nothing was changed"}
+	}
+	live, _ := d.current()
+	if live == nil {
+		return apiserver.ShuttingDown()
+	}
+	var objections []string
+	if e.after != nil { // otherwise the edit itself says why it does not apply
+		if req.Probe {
+			d.log.Info(fmt.Sprintf("%s tries a change of the virtual services: %.200q", who.User, e.op.Why), "component", "cib")
+		}
+		for _, text := range operate.Objections(ctx, e.acl.Readable(live), e.acl.Readable(e.after), req.Probe) {
+			objections = append(objections, mask.Masker{}.Text(text))
+		}
+	}
+	return apiserver.JSON(objections, nil)
+}

@@ -1,0 +1,67 @@
+package operate
+
+import (
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/finding"
+	"github.com/quorate/quorate/pkg/health"
+	"github.com/quorate/quorate/pkg/lvs"
+)
+
+// Awaited says what is still to happen until every director has the current definitions in force and missing,
+// which may be nil, returns "". The reports are those on these definitions. It fails if no director runs.
+func Awaited(root *cib.Element, missing func([]lvs.Report) string) (_ []lvs.Report, what string, _ error) {
+	nodes := runningOn(root, lvs.DirectorID)
+	if len(nodes) == 0 {
+		return nil, "a director to start", errors.New("the change is stored, but no director runs; see quorate why " + lvs.CloneID)
+	}
+	setup := lvs.Stored(root)
+	revision := setup.Revision()
+	reports := slices.DeleteFunc(lvs.ReadReports(root), func(r lvs.Report) bool {
+		return r.Revision != revision || slices.ContainsFunc(r.Services, lvs.ServiceReport.Pending)
+	})
+	nodes = slices.DeleteFunc(nodes, func(n string) bool {
+		return slices.ContainsFunc(reports, func(r lvs.Report) bool { return r.Node == n })
+	})
+	if len(nodes) > 0 {
+		what = "the director on " + nodes[0]
+	} else if missing != nil {
+		what = missing(reports)
+	}
+	return reports, what, nil
+}
+
+// Outages fails if a service that is new or defined anew has no real server for its clients.
+func Outages(before, after lvs.Setup, reports []lvs.Report) error {
+	var outages []error
+	for _, s := range after.Services {
+		old, own := before.Find(s.Name), lvs.Only(s.Name, reports)
+		if reflect.DeepEqual(old, &s) {
+			continue
+		}
+		if slices.ContainsFunc(lvs.Findings(own), func(f finding.Finding) bool { return f.Is(finding.NoRealServer) }) {
+			outages = append(outages, fmt.Errorf("%s has no working real server. The change is stored, and it serves as soon as one passes its check; see quorate lvs status %[1]s", s.Name))
+		}
+	}
+	return errors.Join(outages...)
+}
+
+// runningOn returns the nodes on which a primitive is active.
+func runningOn(root *cib.Element, id string) []string {
+	res, err := pengine.Schedule(root, time.Now(), pengine.Options{StatusOnly: true})
+	if err != nil {
+		return nil
+	}
+	for _, instances := range health.Primitives(res) {
+		if r := health.Describe(instances); r.ID == id {
+			return r.Nodes
+		}
+	}
+	return nil
+}
