@@ -129,8 +129,8 @@ lab-kernel: vm-packages ## the part of lab-vm that runs the packages' own tests 
 	@{ $(call gotest,-p 1 -run 'Kernel|LVS|Session|Portblock' -exec "$(KERNEL_VM)" ./pkg/daemon/guard ./pkg/lvs/ipvs ./pkg/cli/compat/ipvsadm ./agents) } | $(report)
 
 DEBIAN13 ?= $(HOME)/.cache/quorate/debian13
-DEBIAN13_PACKAGES = systemd,systemd-sysv,dbus,libpam-systemd,iproute2,nftables,iputils-ping,procps,curl,openssl,ansible-core,pcs,crmsh,pacemaker,resource-agents,fence-agents-ipmilan,openipmi,nginx-light,promtool,postgresql,pgbackrest
-DEBIAN13_TESTS ?= ^Test(Manual(GettingStarted|Administration|PostgreSQL)|CheckedAddress|VirtualService|AnsibleRole|PcsAndCrmshAsInstalled)$$
+DEBIAN13_PACKAGES = systemd,systemd-sysv,dbus,libpam-systemd,iproute2,nftables,iputils-ping,procps,curl,openssl,ansible-core,pcs,crmsh,pacemaker,resource-agents,fence-agents-ipmilan,openipmi,nginx-light,haproxy,e2fsprogs,promtool,postgresql,pgbackrest
+DEBIAN13_TESTS ?= ^Test(Manual(GettingStarted|Administration|HAProxy|SharedDisk|PostgreSQL)|CheckedAddress|VirtualService|AnsibleRole|PcsAndCrmshAsInstalled)$$
 $(DEBIAN13):
 	mkdir -p $(@D) && rm -rf --one-file-system $@.new
 	mmdebstrap --variant=minbase --dpkgopt=force-unsafe-io --include=$(DEBIAN13_PACKAGES) trixie $@.new $(MIRROR)

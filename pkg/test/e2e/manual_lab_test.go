@@ -55,6 +55,17 @@ func (m *manualLab) startBMCs(addresses, user, password string) {
 	}
 }
 
+// installNginx configures nginx to answer by a directive. It returns the agent that stands in for its unit.
+func (m *manualLab) installNginx(directive string, names ...string) string {
+	m.t.Helper()
+	needs(m.t, "/usr/sbin/nginx", "/usr/lib/ocf/resource.d/heartbeat/nginx")
+	for _, name := range names {
+		m.write(name, "/var/lib/nginx/nginx.conf", "user root;\npid /run/nginx.pid;\nerror_log /var/log/nginx/error.log;\nevents {}\nhttp { server {\nlisten 80;\n"+directive+"; } }\n", 0o644)
+		m.ok(name, "mkdir", "/var/log/nginx")
+	}
+	return "ocf:heartbeat:nginx configfile=/var/lib/nginx/nginx.conf"
+}
+
 var (
 	// A line names its machines by a prompt or by a comment.
 	linePlace = regexp.MustCompile(`^(\w+)# |# on ([\w ]+)`)

@@ -10,21 +10,12 @@ import (
 const gettingStarted = "docs/getting-started.md"
 
 func TestManualGettingStarted(t *testing.T) {
-	needs(t, "/usr/sbin/nginx", "/usr/lib/ocf/resource.d/heartbeat/nginx")
 	m := newManualLab(t, "n1", "n2", "n3")
-	m.startBMCs("192.0.2.10%d", "admin", "secret")
-	for _, name := range m.names {
-		m.write(name, "/var/lib/nginx/nginx.conf", "user root;\npid /run/nginx.pid;\nerror_log /var/log/nginx/error.log;\nevents {}\nhttp { server {\nlisten 80;\nreturn 200 $hostname; } }\n", 0o644)
-		m.ok(name, "mkdir", "/var/log/nginx")
-	}
+	nginx := m.installNginx("return 200 $hostname", m.names...)
 	m.follow(gettingStarted, "Form the cluster")
-	// The check looks only at the name of the process.
-	m.script("every node", "mkdir -p /var/lib/proxy; cp /bin/sleep /var/lib/proxy/haproxy; setsid -f /var/lib/proxy/haproxy 1d >/dev/null 2>&1")
 	m.follow(gettingStarted, "Add an address")
-	m.ownedByOther(netip.MustParseAddr("192.0.2.9"), "outside")
-	m.follow(gettingStarted, "Add a service", "systemd:nginx", "ocf:heartbeat:nginx configfile=/var/lib/nginx/nginx.conf")
+	m.follow(gettingStarted, "Add a service", "systemd:nginx", nginx)
 	m.eventuallyPrints("outside", "curl -sm2 192.0.2.10", "n1")
-	m.follow(gettingStarted, "Add fencing")
 	m.follow(gettingStarted, "Try a failover")
 	m.eventuallyPrints("n3", "quorate events", "moved n1 -> ")
 	m.eventuallyPrints("n3", "quorate status", "HEALTHY")
