@@ -13,8 +13,9 @@ import (
 func TestManualLinks(t *testing.T) {
 	top, _ := filepath.Glob("../../*.md")
 	docs, _ := filepath.Glob("../../docs/*.md")
+	dev, _ := filepath.Glob("../../docs/dev/*.md")
 	link := regexp.MustCompile(`\]\(([\w./-]*)(?:#([\w-]+))?\)`)
-	for _, page := range append(top, docs...) {
+	for _, page := range slices.Concat(top, docs, dev) {
 		text, err := os.ReadFile(page)
 		if err != nil {
 			t.Fatal(err)
