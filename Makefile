@@ -14,6 +14,10 @@ help: ## list the targets
 build: ## build bin/quorate, one static binary
 	CGO_ENABLED=0 $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o bin/quorate ./cmd/quorate
 
+.PHONY: docs
+docs: ## rewrite the generated tables and schemas in docs/
+	$(GO) test ./agents ./pkg/cli/program ./pkg/config/configcheck ./pkg/edit/clusterfile ./pkg/finding ./pkg/test/manual -run 'Page$$|Schema$$' -update
+
 BIN ?= bin/quorate
 install: build ## install the binary, command and agent links, schemas, units, documents and completion under PREFIX; overwrites no foreign file
 	@$(PACKAGING)/install.sh install '$(DESTDIR)' '$(PREFIX)' $(BIN)

@@ -21,7 +21,7 @@ func newAnything() *standard {
 	return &standard{
 		separate: true,
 		meta: metaData{
-			name: "anything", shortdesc: "Manages an arbitrary service",
+			name: "anything", shortdesc: "Runs any program in the background",
 			longdesc: "Starts a program in the background, keeps its process in a file, and ends it.",
 			params: []metaParam{
 				{name: "binfile", typ: "string", required: true, shortdesc: "Full path of the program"},

@@ -23,7 +23,7 @@ func newDelay() delay {
 	}
 	return delay{&standard{
 		meta: metaData{
-			name: "Delay", shortdesc: "Waits for a defined timespan",
+			name: "Delay", shortdesc: "Waits for a given time",
 			longdesc: "Each action waits for a number of seconds. It remembers in a file whether it was started.",
 			params: []metaParam{
 				{name: "startdelay", typ: "integer", def: "20", shortdesc: "Seconds a start takes"},

@@ -30,7 +30,7 @@ func newLVSSyncDaemonSwap() *standard {
 	return &standard{
 		separate: true,
 		meta: metaData{
-			name: "LVSSyncDaemonSwap", shortdesc: "Keeps the connections of directors the same",
+			name: "LVSSyncDaemonSwap", shortdesc: "Synchronizes IPVS connections between directors",
 			longdesc: "The kernel's IPVS announces its connections to other directors (role master) and learns theirs (backup), so that established connections survive a move. As a clone with the role both every director does both. Otherwise a stop swaps one role for the other.",
 			params: []metaParam{
 				{name: "role", typ: "string", def: "master", unique: true, shortdesc: "The role while started", longdesc: "master or backup, where a stop swaps to the other one, or both, where a stop ends both."},

@@ -17,7 +17,7 @@ func newPing(name string) *standard {
 	return &standard{
 		separate: true,
 		meta: metaData{
-			name: name, shortdesc: "Node connectivity",
+			name: name, shortdesc: "Counts the reachable hosts in a node attribute",
 			longdesc: "Every monitor sends echo requests to hosts and writes the number of those that answer, times a multiplier, to an attribute of this node.",
 			params: []metaParam{
 				{name: "pidfile", typ: "string", shortdesc: "PID file", longdesc: "Accepted for compatibility: where the agent remembers that it is started."},

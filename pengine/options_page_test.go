@@ -37,7 +37,7 @@ func TestDocumentedDefaults(t *testing.T) {
 		}
 		_, table, _ := strings.Cut(string(page), "\n## "+c.section+"\n")
 		table, _, _ = strings.Cut(table, "\n## ")
-		rows := regexp.MustCompile("(?m)^\\| `([^`]+)`[^|]*\\|[^|]*\\| `([^`]+)`").FindAllStringSubmatch(table, -1)
+		rows := regexp.MustCompile("(?m)^\\|`([^`]+)`[^|]*\\|[^|]*\\|`([^`]+)`").FindAllStringSubmatch(table, -1)
 		if len(rows) == 0 {
 			t.Errorf("the section %q has no defaults", c.section)
 		}

@@ -2,14 +2,13 @@ package finding
 
 import (
 	"cmp"
-	"flag"
 	"os"
 	"slices"
 	"strings"
 	"testing"
-)
 
-var update = flag.Bool("update", false, "rewrite the tables of docs/findings.md")
+	"github.com/quorate/quorate/pkg/test/generated"
+)
 
 func TestNew(t *testing.T) {
 	for _, c := range []struct{ got, want Finding }{
@@ -67,16 +66,15 @@ func levelsOf(row *Kind) string {
 }
 
 // pageTable has a row for each code and cause of a section. A cause does not repeat what the
-// first row of its code says, and a column without content is left out.
-func pageTable(s section) string {
+// first row of its code says.
+func pageTable(s section) generated.Table {
 	kinds := slices.DeleteFunc(slices.Clone(table), func(k *Kind) bool { return k.section != s || k.meaning+k.summary == "" })
 	slices.SortFunc(kinds, func(a, b *Kind) int { return cmp.Or(cmp.Compare(a.code, b.code), cmp.Compare(a.cause, b.cause)) })
-	quote := func(name string) string { return strings.ReplaceAll("`"+name+"`", "``", "") }
-	rows := [][]string{{"Code", "Cause", "Level", "Meaning", "Fix"}, {"---", "---", "---", "---", "---"}}
+	rows := generated.Table{{"Code", "Cause", "Level", "Meaning", "Fix"}}
 	var first []string
 	for _, k := range kinds {
 		firstStep, _, _ := strings.Cut(k.remedy, "; ")
-		row := []string{quote(k.code), quote(string(k.cause)), levelsOf(k), cmp.Or(k.meaning, k.summary), os.Expand(firstStep, func(name string) string {
+		row := []string{generated.Code(k.code), generated.Code(string(k.cause)), levelsOf(k), cmp.Or(k.meaning, k.summary), os.Expand(firstStep, func(name string) string {
 			if name == "fix" || name == "otherwise" { // words that only the finding has
 				return ""
 			}
@@ -92,43 +90,13 @@ func pageTable(s section) string {
 		}
 		rows = append(rows, row)
 	}
-	var b strings.Builder
-	for _, row := range rows {
-		for i, cell := range row {
-			if slices.ContainsFunc(rows[2:], func(r []string) bool { return r[i] != "" }) {
-				b.WriteString("|" + cell)
-			}
-		}
-		b.WriteString("|\n")
-	}
-	return b.String()
+	return rows
 }
 
 func TestPage(t *testing.T) {
-	const file = "../../docs/findings.md"
-	page, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	parts := strings.Split(string(page), "\n## ")
-	done := map[section]bool{}
+	tables := map[string]generated.Table{}
 	for _, k := range table {
-		i := slices.IndexFunc(parts, func(part string) bool { return strings.HasPrefix(part, string(k.section)+"\n") })
-		if i < 0 {
-			t.Fatalf("the page has no section %q", k.section)
-		}
-		if !done[k.section] {
-			prose, _, _ := strings.Cut(parts[i], "\n|")
-			parts[i], done[k.section] = strings.TrimSpace(prose)+"\n\n"+pageTable(k.section), true
-		}
+		tables[string(k.section)] = pageTable(k.section)
 	}
-	switch want := strings.Join(parts, "\n## "); {
-	case want == string(page):
-	case *update:
-		if err := os.WriteFile(file, []byte(want), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	default:
-		t.Error("docs/findings.md is out of date: run go test ./pkg/finding -run TestPage -update")
-	}
+	generated.Tables(t, "../../docs/findings.md", tables)
 }

@@ -2,9 +2,6 @@ package configcheck
 
 import (
 	"cmp"
-	"flag"
-	"fmt"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -13,9 +10,8 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/cli/compat/standin"
 	table "github.com/quorate/quorate/pkg/config/options"
+	"github.com/quorate/quorate/pkg/test/generated"
 )
-
-var updatePage = flag.Bool("update", false, "rewrite the tables of docs/options.md")
 
 // The headings of docs/options.md that are followed by a table.
 const (
@@ -92,9 +88,6 @@ var (
 // realDefault returns the default of an option for which the metadata, which clients
 // expect to hold a plain value, does not tell the whole truth.
 func realDefault(name string) string {
-	if strings.HasPrefix(name, "pcmk_") && strings.HasSuffix(name, "_timeout") {
-		return "the option `stonith-timeout`"
-	}
 	return map[string]string{
 		"dc-version": "none", "cluster-infrastructure": "none",
 		"resource-stickiness": "`0`; 1 in a clone",
@@ -140,9 +133,34 @@ func primitiveRows() map[string]optionRow {
 	return rows
 }
 
-// optionTables returns a table for each section, with a row for every name that the check accepts.
-func optionTables(t *testing.T) map[string]string {
-	lines := map[string][]string{}
+// perAction returns the row that the parameters pcmk_ACTION_SETTING of all actions share.
+func perAction(name string) optionRow {
+	m := regexp.MustCompile(`^pcmk_(?:reboot|off|on|list|monitor|status)_(\w+)$`).FindStringSubmatch(name)
+	if m == nil {
+		return optionRow{}
+	}
+	return map[string]optionRow{
+		"action":  {deviceSection, "string", "the action's name", "What the agent is asked to do for that action."},
+		"retries": {deviceSection, "integer", "`2`", "How many attempts are made within the timeout."},
+		"timeout": {deviceSection, "time", "the option `stonith-timeout`", "The time allowed for that action."},
+	}[m[1]]
+}
+
+// TestOptionsPage gives docs/options.md a row for every name that the check accepts.
+// Names with the same description share one.
+func TestOptionsPage(t *testing.T) {
+	tables := map[string]generated.Table{}
+	add := func(section string, row ...string) {
+		rows := tables[section]
+		if rows == nil {
+			rows = generated.Table{{"Name", "Of", "Values", "Default", "Meaning"}}
+		}
+		if i := slices.IndexFunc(rows, func(r []string) bool { return slices.Equal(r[1:], row[1:]) }); i >= 0 {
+			rows[i][0] += ", " + row[0]
+		} else {
+			tables[section] = append(rows, row)
+		}
+	}
 	for _, kind := range []struct {
 		name           string
 		known          options
@@ -166,54 +184,16 @@ func optionTables(t *testing.T) map[string]string {
 					title += " (`" + other + "`)"
 				}
 			}
-			switch r := cmp.Or(kind.own[name], kind.published[name]); {
+			switch r := cmp.Or(kind.own[name], perAction(name), kind.published[name]); {
 			case cib.OptionName(name) != name: // it shares the row of its older name
 			case r.section == "":
 				t.Errorf("%s (%s) needs a description in this file", name, kind.name)
 			case r.section == unusedSection:
-				lines[r.section] = append(lines[r.section], fmt.Sprintf("| %s | %s | %s |\n", title, kind.name, r.meaning))
+				add(r.section, title, kind.name, "", "", r.meaning)
 			default:
-				lines[r.section] = append(lines[r.section], fmt.Sprintf("| %s | %s | %s | %s |\n", title, r.values, r.def, r.meaning))
+				add(r.section, title, "", r.values, r.def, r.meaning)
 			}
 		}
 	}
-	tables := map[string]string{}
-	for section, rows := range lines {
-		head := "| Name | Values | Default | Meaning |\n|---|---|---|---|\n"
-		if section == unusedSection {
-			head = "| Name | Of | Note |\n|---|---|---|\n"
-		}
-		tables[section] = head + strings.Join(rows, "")
-	}
-	return tables
-}
-
-// TestOptionsPage compares the table at the end of each section of docs/options.md with the code.
-func TestOptionsPage(t *testing.T) {
-	const file = "../../../docs/options.md"
-	page, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	tables, sections := optionTables(t), strings.Split(string(page), "\n## ")
-	for i, section := range sections {
-		heading, _, _ := strings.Cut(section, "\n")
-		if table, ok := tables[heading]; ok {
-			prose, _, _ := strings.Cut(section, "\n|")
-			sections[i] = strings.TrimSpace(prose) + "\n\n" + table
-			delete(tables, heading)
-		}
-	}
-	for heading := range tables {
-		t.Errorf("the page has no section %q", heading)
-	}
-	switch want := strings.Join(sections, "\n## "); {
-	case want == string(page):
-	case *updatePage:
-		if err := os.WriteFile(file, []byte(want), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	default:
-		t.Error("docs/options.md is out of date: run go test ./pkg/config/configcheck -run TestOptionsPage -update")
-	}
+	generated.Tables(t, "../../../docs/options.md", tables)
 }

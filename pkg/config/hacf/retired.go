@@ -5,7 +5,7 @@ import "path"
 // retired are the clients of Heartbeat that need its daemon's own interface, each
 // with what to use in its place.
 var retired = map[string]string{
-	"dopd":    "remove the line, and in drbd.conf the fence-peer handler drbd-peer-outdater, which fails without dopd and can block a promotion; with crm yes use crm-fence-peer.sh, otherwise DRBD's quorum (docs/migration.md)",
+	"dopd":    "remove the line, and in drbd.conf the fence-peer handler drbd-peer-outdater, which fails without dopd and can block a promotion; with crm yes use crm-fence-peer.sh, otherwise DRBD's quorum (docs/v1.md)",
 	"hbagent": "remove the line; the directive metrics and alert agents report the state of the cluster",
 	"quorumd": "remove the line; the directive arbiter adds a voter that runs no resources",
 	"cibmon":  "remove the line; quorate cib log lists the changes of the configuration",

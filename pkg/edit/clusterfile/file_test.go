@@ -2,10 +2,8 @@ package clusterfile
 
 import (
 	"errors"
-	"flag"
 	"fmt"
 	"os"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -16,9 +14,8 @@ import (
 	"github.com/quorate/quorate/pkg/config/plan"
 	"github.com/quorate/quorate/pkg/edit"
 	"github.com/quorate/quorate/pkg/lvs"
+	"github.com/quorate/quorate/pkg/test/generated"
 )
-
-var update = flag.Bool("update", false, "rewrite docs/cluster.schema.json")
 
 // cluster is a document that files and requests change one after the other.
 type cluster struct {
@@ -358,15 +355,7 @@ func TestExamplesOfTheManual(t *testing.T) {
 }
 
 func TestShippedSchema(t *testing.T) {
-	const path = "../../../docs/cluster.schema.json"
-	if *update {
-		if err := os.WriteFile(path, Schema(), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if shipped, err := os.ReadFile(path); err != nil || !slices.Equal(shipped, Schema()) {
-		t.Errorf("%s is out of date; run this test with -update (%v)", path, err)
-	}
+	generated.File(t, "../../../docs/cluster.schema.json", string(Schema()))
 }
 
 // FuzzFile: whatever is accepted converges and can be exported.

@@ -19,7 +19,7 @@ func TestDocumentedDefaults(t *testing.T) {
 		"dc-deadtime": dcDeadtime, "election-timeout": electionTimeout, "cluster-recheck-interval": recheckInterval,
 		"join-integration-timeout": joinBound, "join-finalization-timeout": finalization, "shutdown-escalation": shutdownEscalation,
 	} {
-		row := regexp.MustCompile("(?m)^\\| `" + option + "` \\| time \\| `([^`]+)`").FindSubmatch(page)
+		row := regexp.MustCompile("(?m)^\\|`" + option + "`\\|time\\|`([^`]+)`").FindSubmatch(page)
 		if row == nil {
 			t.Errorf("%s has no default on the page", option)
 		} else if got, err := cib.ParseInterval(string(row[1])); err != nil || got != want {

@@ -17,7 +17,7 @@ for a in $("$bin" --list-agents); do ln -s ../../../../bin/quorate "$core/lib/oc
 "$bin" completion bash >"$core/$bash/quorate"
 "$bin" completion zsh >"$core/share/zsh/site-functions/_quorate"
 "$bin" completion fish >"$core/$fish/quorate.fish"
-install -m 0644 ./*.md docs/*.md docs/*.png docs/*.svg "$doc"
+install -m 0644 ./*.md docs/*.md docs/*.json docs/*.png docs/*.svg "$doc"
 sed -i -E 's,\]\((docs|\.\.)/,](,g' "$doc"/*.md # the pages are now in one directory
 install -D -m 0644 -t "$doc/dev" docs/dev/*
 for f in docs/examples/*; do

@@ -57,7 +57,7 @@ func TestFilesOfHeartbeat3(t *testing.T) {
 	c.says("litsha22", []string{"cibadmin", "-Q"}, "pacemaker-3.10")
 }
 
-// TestHaresourcesGuideHasNoFinding follows docs/v1.md, and then the conversion in docs/migration.md.
+// TestHaresourcesGuideHasNoFinding follows docs/v1.md, with the conversion to a CIB.
 func TestHaresourcesGuideHasNoFinding(t *testing.T) {
 	t.Parallel()
 	const conf = "node litsha21 litsha22 litsha23\nbcast eth1\nauto_failback off\nkeepalive 1\ndeadtime 10\n"

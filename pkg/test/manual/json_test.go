@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"flag"
-	"fmt"
 	"go/ast"
 	"go/importer"
 	"go/parser"
@@ -20,136 +18,158 @@ import (
 	"slices"
 	"strings"
 	"testing"
-)
 
-var update = flag.Bool("update", false, "rewrite the fields and types in docs/json.md")
+	"github.com/quorate/quorate/pkg/test/generated"
+)
 
 // private are the types that a command prints only for the daemon.
 var private = []string{"doctor.Inspection"}
 
-// object matches the description of one JSON object: a heading, a comment that names
-// the Go type, any prose, and the table of fields.
-var object = regexp.MustCompile(`(?m)^### (.*)\n<!-- (\S+) -->\n((?:[^|#\n].*\n|\n)*?)((?:\|.*\n)+)`)
-
-// TestJSONPage compares docs/json.md with the types that the commands encode. With -update
-// it rewrites the first two columns and adds the missing tables; meanings are written by hand.
-func TestJSONPage(t *testing.T) {
-	const file = "../../../docs/json.md"
-	old := readFile(t, file)
-	s := schema{objects: map[string]*types.Struct{}, headings: map[string]string{}}
-	for _, m := range object.FindAllStringSubmatch(old, -1) {
-		s.headings[m[2]] = m[1]
-	}
-	for _, root := range printedTypes(t) {
-		s.describe(root)
-	}
-	page := old
-	for _, name := range s.order {
-		if s.headings[name] == "" {
-			page += fmt.Sprintf("\n### %s\n<!-- %[1]s -->\n\n|\n", name)
-		}
-	}
-	page = object.ReplaceAllStringFunc(page, func(text string) string {
-		m := object.FindStringSubmatch(text)
-		name, table := m[2], m[4]
-		if s.objects[name] == nil {
-			t.Errorf("no command prints %s: correct the comment below the heading %q, or delete that section", name, m[1])
-			return text
-		}
-		meanings := map[string]string{}
-		for row := range strings.Lines(table) {
-			if cells := strings.Split(row, "|"); len(cells) == 5 {
-				meanings[strings.Trim(cells[1], " `")] = strings.TrimSpace(cells[3])
-			}
-		}
-		text = strings.TrimSuffix(text, table) + "| Field | Type | Meaning |\n|---|---|---|\n"
-		for _, f := range s.fields(s.objects[name]) {
-			if meanings[f.name] == "" {
-				t.Errorf("docs/json.md: write the meaning of the field %s of %s", f.name, name)
-			}
-			text += fmt.Sprintf("| `%s` | %s | %s |\n", f.name, f.kind, meanings[f.name])
-		}
-		return text
-	})
-	switch {
-	case page == old:
-	case *update:
-		if err := os.WriteFile(file, []byte(page), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	default:
-		t.Error("docs/json.md is out of date: run go test ./pkg/test/manual -run TestJSONPage -update")
-	}
-}
-
-// schema collects the structs that are printed, by "package.Type".
+// schema is a JSON Schema, with the keywords that docs/output.schema.json uses.
 type schema struct {
-	objects  map[string]*types.Struct
-	order    []string
-	headings map[string]string
+	Dialect     string             `json:"$schema,omitempty"`
+	GoType      string             `json:"$comment,omitempty"`
+	Description string             `json:"description,omitempty"`
+	Ref         string             `json:"$ref,omitempty"`
+	Type        string             `json:"type,omitempty"`
+	Format      string             `json:"format,omitempty"`
+	AnyOf       []*schema          `json:"anyOf,omitempty"`
+	Items       *schema            `json:"items,omitempty"`
+	Values      *schema            `json:"additionalProperties,omitempty"`
+	Properties  map[string]*schema `json:"properties,omitempty"`
+	Required    []string           `json:"required,omitempty"`
+	Defs        map[string]*schema `json:"$defs,omitempty"`
 }
 
-type field struct{ name, kind string }
-
-// describe returns the JSON type of a Go type in words, and collects the structs in it.
-func (s *schema) describe(typ types.Type) string {
-	typ = types.Unalias(typ)
-	name := types.TypeString(typ, (*types.Package).Name)
-	if name == "time.Time" {
-		return "time"
+// TestOutputSchema builds docs/output.schema.json from the types that the commands encode.
+// The descriptions and the names of the definitions are written by hand in that file, and kept.
+func TestOutputSchema(t *testing.T) {
+	const file = "../../../docs/output.schema.json"
+	var old schema
+	if err := json.Unmarshal([]byte(readFile(t, file)), &old); err != nil {
+		t.Fatal(err)
 	}
-	if name == "netip.Addr" {
-		return "string"
+	defs := definitions{t: t, old: old.Defs, built: map[string]*schema{}}
+	for _, root := range printedTypes(t) {
+		if !slices.Contains(private, goName(root)) {
+			defs.describe(root)
+		}
+	}
+	var text strings.Builder
+	enc := json.NewEncoder(&text)
+	enc.SetIndent("", "  ")
+	enc.SetEscapeHTML(false)
+	if err := enc.Encode(schema{
+		Dialect:     "https://json-schema.org/draft/2020-12/schema",
+		Description: "What the commands of Quorate print with --json. json.md says which definition belongs to which command.",
+		Defs:        defs.built,
+	}); err != nil {
+		t.Fatal(err)
+	}
+	generated.File(t, file, text.String())
+
+	_, table, _ := strings.Cut(readFile(t, "../../../docs/json.md"), "\n|---|---|\n")
+	for _, m := range regexp.MustCompile("(?m)`([\\w-]+)`[^`|]*\\|$").FindAllStringSubmatch(table, -1) {
+		if defs.built[m[1]] == nil {
+			t.Errorf("docs/json.md names the definition %s, which the schema lacks", m[1])
+		}
+	}
+}
+
+// definitions has one schema for each struct that is printed.
+type definitions struct {
+	t          *testing.T
+	old, built map[string]*schema
+}
+
+// goName returns "package.Type". A struct without a name goes by its first field.
+func goName(typ types.Type) string {
+	switch u := types.Unalias(typ).(type) {
+	case *types.Pointer:
+		return goName(u.Elem())
+	case *types.Struct:
+		return u.Field(0).Pkg().Name() + ".struct{" + u.Field(0).Name() + "}"
+	}
+	return types.TypeString(types.Unalias(typ), (*types.Package).Name)
+}
+
+// describe returns the schema of a Go type, and defines the structs in it.
+func (d definitions) describe(typ types.Type) *schema {
+	switch goName(typ) {
+	case "time.Time":
+		return &schema{Type: "string", Format: "date-time"}
+	case "netip.Addr":
+		return &schema{Type: "string"}
 	}
 	switch u := typ.Underlying().(type) {
 	case *types.Pointer:
-		return s.describe(u.Elem())
+		return d.describe(u.Elem())
 	case *types.Slice:
-		return "array of " + s.describe(u.Elem())
+		return &schema{Type: "array", Items: d.describe(u.Elem())}
 	case *types.Map:
-		return "map of " + s.describe(u.Elem())
+		return &schema{Type: "object", Values: d.describe(u.Elem())}
 	case *types.Struct:
-		if u == typ { // it has no name, and goes by its first field
-			name = u.Field(0).Pkg().Name() + ".struct{" + u.Field(0).Name() + "}"
-		}
-		if s.objects[name] == nil && !slices.Contains(private, name) {
-			s.objects[name], s.order = u, append(s.order, name)
-			s.fields(u)
-		}
-		heading := cmp.Or(s.headings[name], name)
-		return fmt.Sprintf("[%s](#%s)", heading, strings.ReplaceAll(strings.ToLower(heading), " ", "-"))
+		return &schema{Ref: "#/$defs/" + d.define(goName(typ), u)}
 	case *types.Basic:
 		switch {
 		case u.Info()&types.IsBoolean != 0:
-			return "boolean"
+			return &schema{Type: "boolean"}
+		case u.Info()&types.IsInteger != 0:
+			return &schema{Type: "integer"}
 		case u.Info()&types.IsNumeric != 0:
-			return "number"
+			return &schema{Type: "number"}
 		}
-		return "string"
+		return &schema{Type: "string"}
+	}
+	return &schema{} // any value, as in the JSON that mirrors Pacemaker's XML
+}
+
+// define returns the name of a struct's definition. A new one is named after its Go type.
+func (d definitions) define(goType string, st *types.Struct) string {
+	name, old := goType, &schema{}
+	for n, def := range d.old {
+		if def.GoType == goType {
+			name, old = n, def
+		}
+	}
+	if d.built[name] != nil {
+		return name
+	}
+	def := &schema{GoType: goType, Description: old.Description, Type: "object", Properties: map[string]*schema{}}
+	d.built[name] = def
+	d.addFields(def, st)
+	for field, s := range def.Properties {
+		if s.Description = cmp.Or(old.Properties[field], s).Description; s.Description == "" {
+			d.t.Errorf("docs/output.schema.json: write the description of the field %s of %s", field, name)
+		}
 	}
 	return name
 }
 
-// fields returns the members of a struct as encoding/json writes them.
-func (s *schema) fields(st *types.Struct) (out []field) {
+// addFields adds the members of a struct as encoding/json writes them.
+func (d definitions) addFields(def *schema, st *types.Struct) {
 	for i := range st.NumFields() {
 		f := st.Field(i)
 		name, options, _ := strings.Cut(reflect.StructTag(st.Tag(i)).Get("json"), ",")
 		inner := f.Type().Underlying()
-		if p, ok := inner.(*types.Pointer); ok {
-			inner = p.Elem().Underlying()
+		pointer, isPointer := inner.(*types.Pointer)
+		if isPointer {
+			inner = pointer.Elem().Underlying()
 		}
 		if embedded, ok := inner.(*types.Struct); ok && f.Embedded() && name == "" {
-			out = append(out, s.fields(embedded)...)
+			d.addFields(def, embedded)
 		} else if f.Exported() && name != "-" {
-			kind := s.describe(f.Type())
-			if strings.Contains(options, "omit") {
-				kind += ", optional"
+			name = cmp.Or(name, f.Name())
+			s := d.describe(f.Type())
+			if !strings.Contains(options, "omit") {
+				def.Required = append(def.Required, name)
+				if isPointer || s.Items != nil || s.Values != nil {
+					s = &schema{AnyOf: []*schema{s, {Type: "null"}}}
+				}
 			}
-			out = append(out, field{cmp.Or(name, f.Name()), kind})
+			def.Properties[name] = s
 		}
 	}
-	return out
 }
 
 // printedTypes returns all that the commands pass to a json.Encoder. Most of these types
