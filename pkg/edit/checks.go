@@ -196,15 +196,23 @@ func (c *Change) addTracker(id string, interval, timeout time.Duration, params [
 	return c.appendTo("constraints", cib.New("rsc_location", "id", id, "rsc", clone.ID()).WithChild(anywhere))
 }
 
-// isRead reports whether a rule of the configuration tests an attribute.
-func isRead(root *cib.Element, attribute string) bool {
-	return !root.First("configuration").Walk(func(e *cib.Element) bool { return e.Name != "expression" || e.Get("attribute") != attribute })
+// attributesRead returns the attributes that the rules of the configuration test.
+func attributesRead(root *cib.Element) map[string]bool {
+	read := map[string]bool{}
+	root.First("configuration").Walk(func(e *cib.Element) bool {
+		if e.Name == "expression" {
+			read[e.Get("attribute")] = true
+		}
+		return true
+	})
+	return read
 }
 
 // dropUnusedChecks removes the checks whose last user the change has taken away.
 func (c *Change) dropUnusedChecks() {
+	before, after := attributesRead(c.Live), attributesRead(c.Want)
 	for _, t := range trackers(c.Want) {
-		if name := attributeOf(t); checkText(t) != "" && isRead(c.Live, name) && !isRead(c.Want, name) {
+		if name := attributeOf(t); checkText(t) != "" && before[name] && !after[name] {
 			c.delete(t)
 		}
 	}

@@ -107,7 +107,7 @@ func TestChecksAreSharedAndRemoved(t *testing.T) {
 	if c, err := s.change(Set, "y", Definition{Checks: []string{"http"}}); err != nil || !cib.Equal(c.Want, s.root) {
 		t.Errorf("the same check again is a change: %v", err)
 	}
-	if c, err := StopForRemoval(s.root, "check-http-80"); err != nil || len(c.Objections) != 2 || isRead(c.Want, "check-http-80") {
+	if c, err := StopForRemoval(s.root, "check-http-80"); err != nil || len(c.Objections) != 2 || attributesRead(c.Want)["check-http-80"] {
 		t.Errorf("removing a check that is in use: %v, %q", err, c.Objections)
 	}
 	s.do(Set, "x", Definition{Checks: []string{"http:/other"}})

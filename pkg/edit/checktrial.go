@@ -78,7 +78,7 @@ func (t *Trial) Results(c *Change) {
 func (t *Trial) Abandon(root *cib.Element) (*Change, error) {
 	undo := &Change{Title: "Remove those checks again", Live: root, Want: root}
 	for _, added := range trackers(t.Want) {
-		if _, err := Find(t.Live, added.ID()); err == nil || isRead(root, attributeOf(added)) {
+		if _, err := Find(t.Live, added.ID()); err == nil || attributesRead(root)[attributeOf(added)] {
 			continue
 		}
 		if e, err := Find(undo.Want, added.ID()); err == nil {

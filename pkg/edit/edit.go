@@ -112,6 +112,8 @@ type Change struct {
 	vacated string
 	// goal, if set, is the document that this change only prepares for. If that is refused, so is this.
 	goal *cib.Element
+	// taken has the ids of the whole configuration if Want is an excerpt; see [Draft].
+	taken map[string]bool
 }
 
 // Change works a request out for a document. Only Add needs the catalog.

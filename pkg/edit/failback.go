@@ -41,7 +41,7 @@ func (c *Change) setFailback(id string, d Definition) error {
 		}
 		c.setMeta(top.ID(), Pair{failbackMeta, *d.Failback})
 	}
-	policy, follows := Value(c.ancestors(id)[0], "meta_attributes", failbackMeta), FollowOf(c.Want, top).Check != ""
+	policy, follows := Value(c.ancestors(id)[0], "meta_attributes", failbackMeta), followsCheck(c.Want, top)
 	sticks := slices.ContainsFunc(d.Meta, func(p Pair) bool { return p.Name == stickiness && p.Value != "" })
 	switch {
 	case follows && (sticks || policy != "" && policy != never):
@@ -52,14 +52,11 @@ func (c *Change) setFailback(id string, d Definition) error {
 	return nil
 }
 
-// FollowOf returns the check that a resource or one of its members follows; it is empty if there is none.
-func FollowOf(root, e *cib.Element) plan.Follow {
-	for _, f := range plan.Follows(root) {
-		if slices.ContainsFunc(resourcesIn(e), func(x *cib.Element) bool { return x.ID() == f.Resource }) {
-			return f
-		}
-	}
-	return plan.Follow{}
+// followsCheck reports whether a resource or one of its members follows a check.
+func followsCheck(root, e *cib.Element) bool {
+	return slices.ContainsFunc(plan.Follows(root), func(f plan.Follow) bool {
+		return slices.ContainsFunc(resourcesIn(e), func(x *cib.Element) bool { return x.ID() == f.Resource })
+	})
 }
 
 // failback is all that the generated elements depend on.
@@ -72,11 +69,9 @@ type failback struct {
 }
 
 func failbacks(root *cib.Element) map[string]failback {
-	out, following := map[string]failback{}, map[string]bool{}
+	out, following, index := map[string]failback{}, map[string]bool{}, NewIndex(root)
 	for _, f := range plan.Follows(root) {
-		if chain := pathTo(root.Path("configuration", "resources"), f.Resource); len(chain) > 0 {
-			following[chain[0].ID()] = true
-		}
+		following[index.outermost(f.Resource).ID()] = true
 	}
 	for _, e := range Resources(root) {
 		f := failback{policy: Value(e, "meta_attributes", failbackMeta), members: max(1, len(e.All("primitive")))}
@@ -93,14 +88,13 @@ func failbacks(root *cib.Element) map[string]failback {
 				primitives = append(primitives, p.ID())
 			}
 		}
-		parts = withFollowers(root, parts)
-		for _, x := range constraints(root) {
-			if x.Name != "rsc_location" || strings.HasPrefix(x.ID(), "cli-") || !slices.ContainsFunc(parts, func(p *cib.Element) bool { return p.ID() == x.Get("rsc") }) {
+		for _, x := range index.placing(index.withFollowers(parts)) {
+			if x.Name != "rsc_location" || strings.HasPrefix(x.ID(), "cli-") {
 				continue
 			}
 			if score, err := cib.ParseScore(x.Get("score")); err == nil && x.Get("node") != "" {
 				scores[x.Get("node")] += score
-			} else if name := plan.Needed(x); slices.ContainsFunc(trackers(root), func(t *cib.Element) bool { return attributeOf(t) == name }) {
+			} else if name := plan.Needed(x); len(index.tracks[name]) > 0 {
 				checks = append(checks, name)
 			}
 		}
@@ -115,22 +109,6 @@ func failbacks(root *cib.Element) map[string]failback {
 		out[e.ID()] = f
 	}
 	return out
-}
-
-// withFollowers adds the resources that must run with some others. Their preferences draw those along.
-func withFollowers(root *cib.Element, parts []*cib.Element) []*cib.Element {
-	for i := 0; i < len(parts); i++ {
-		for _, x := range constraints(root) {
-			if x.Name != "rsc_colocation" || x.Get("with-rsc") != parts[i].ID() {
-				continue
-			}
-			score, _ := cib.ParseScore(x.Get("score")) // what is no score is not mandatory
-			if e, err := Find(root, x.Get("rsc")); err == nil && score >= int(pengine.Infinity) && !slices.Contains(parts, e) {
-				parts = append(parts, resourcesIn(e)...)
-			}
-		}
-	}
-	return parts
 }
 
 // keepFailback generates anew what the change has outdated.

@@ -46,7 +46,7 @@ func (c *Change) AbandonChecks(root *cib.Element) (*Change, error) {
 	undo := &Change{Title: "Remove the new checks again", Live: root, Want: root}
 	for _, added := range c.NewChecks() {
 		for _, t := range trackers(undo.Want) {
-			if checkText(t) == checkText(added) && isFollowed(t) == isFollowed(added) && !isRead(root, attributeOf(t)) {
+			if checkText(t) == checkText(added) && isFollowed(t) == isFollowed(added) && !attributesRead(root)[attributeOf(t)] {
 				undo.delete(t)
 			}
 		}

@@ -210,9 +210,14 @@ func (c *Change) remove(e *cib.Element) error {
 	return nil
 }
 
-// delete removes a resource, what it leaves empty, and every reference to them.
+// delete is dropResource with the objection to a node that could no longer be fenced.
 func (c *Change) delete(e *cib.Element) {
-	defer c.keepFenceable()
+	c.dropResource(e)
+	c.keepFenceable()
+}
+
+// dropResource removes a resource, what it leaves empty, and every reference to them.
+func (c *Change) dropResource(e *cib.Element) {
 	for _, user := range c.dropNeeds(e) {
 		c.Objections = append(c.Objections, fmt.Sprintf("%s needs it as a check, and would run unchecked", user))
 	}

@@ -37,10 +37,8 @@ func Resources(root *cib.Element) []*cib.Element {
 
 // Find returns the element of a resource.
 func Find(root *cib.Element, id string) (*cib.Element, error) {
-	if section := root.Path("configuration", "resources"); section != nil { // a file looks up each of its resources, and most are at the top
-		if i := slices.IndexFunc(section.Children, func(e *cib.Element) bool { return e.ID() == id && isResource(e) }); i >= 0 {
-			return section.Children[i], nil
-		}
+	if chain := pathTo(root.Path("configuration", "resources"), id); chain != nil {
+		return chain[len(chain)-1], nil
 	}
 	return pick(Resources(root), "resource", "id", id)
 }
@@ -50,22 +48,35 @@ func findNode(root *cib.Element, name string) (*cib.Element, error) {
 }
 
 func pick(list []*cib.Element, kind, attribute, name string) (*cib.Element, error) {
-	var names []string
 	for _, e := range list {
 		if v := e.Get(attribute); v == name || kind == "node" && strings.EqualFold(v, name) {
 			return e, nil
 		}
-		names = append(names, e.Get(attribute))
+	}
+	names := make([]string, len(list))
+	for i, e := range list {
+		names[i] = e.Get(attribute)
 	}
 	return nil, NotFound(kind, name, names)
 }
 
 // NotFound is ErrUnknown with a suggestion from the known names.
-func NotFound(kind, name string, known []string) error {
-	if near := configcheck.Suggest(name, known); near != "" {
-		return fmt.Errorf("%s %q %w; did you mean %s?", kind, name, ErrUnknown, near)
+func NotFound(kind, name string, known []string) error { return &notFound{kind, name, known} }
+
+// notFound looks for its suggestion only when it is printed: most callers just ask whether something exists.
+type notFound struct {
+	kind, name string
+	known      []string
+}
+
+func (e *notFound) Unwrap() error { return ErrUnknown }
+
+func (e *notFound) Error() string {
+	text := fmt.Sprintf("%s %q %v", e.kind, e.name, ErrUnknown)
+	if near := configcheck.Suggest(e.name, e.known); near != "" {
+		text += "; did you mean " + near + "?"
 	}
-	return fmt.Errorf("%s %q %w", kind, name, ErrUnknown)
+	return text
 }
 
 // ancestors returns the resources that contain one, outermost first, and then itself.
@@ -126,7 +137,7 @@ func (c *Change) appendTo(section string, e *cib.Element) error {
 func (c *Change) freeID(id string) string {
 	id = cib.AsID(id)
 	free := id
-	for n := 2; !c.Want.First("configuration").Walk(func(e *cib.Element) bool { return e.ID() != free }); n++ {
+	for n := 2; c.taken[free] || !c.Want.First("configuration").Walk(func(e *cib.Element) bool { return e.ID() != free }); n++ {
 		free = fmt.Sprintf("%s-%d", id, n)
 	}
 	return free

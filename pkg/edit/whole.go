@@ -14,117 +14,6 @@ import (
 	"github.com/quorate/quorate/pkg/lvs"
 )
 
-// Draft builds a whole configuration by the steps of Set. What follows from several of them is
-// generated once, by [Draft.Failback] and [Draft.Root].
-type Draft struct {
-	c Change
-	// pinned are the checks that were taken over from the cluster, and may turn out to be unused.
-	pinned []string
-}
-
-// NewDraft starts from root. Checks keep the names that they have in live, because a new name
-// would have no result yet, and an old name must not get another meaning.
-func NewDraft(root, live *cib.Element) (*Draft, error) {
-	d := &Draft{c: Change{Live: root, Want: root}}
-	for _, t := range trackers(live) {
-		check, err := checkOf(t)
-		if err != nil || d.c.freeID(t.ID()) != t.ID() {
-			continue
-		}
-		if err := d.c.addCheck(t.ID(), check, checkText(t)); err != nil {
-			return nil, err
-		}
-		d.pinned = append(d.pinned, t.ID())
-	}
-	return d, nil
-}
-
-// Set changes a resource as the action of that name does.
-func (d *Draft) Set(id string, def Definition) error {
-	e, err := Find(d.c.Want, id)
-	if err != nil {
-		return err
-	}
-	return d.c.set(e, def)
-}
-
-// Constrain adds a constraint, or replaces the one that has its id.
-func (d *Draft) Constrain(e *cib.Element) error {
-	if old, err := d.c.findConstraint(e.ID()); err == nil {
-		d.c.replace(old, e)
-		return nil
-	}
-	return d.c.appendTo("constraints", e)
-}
-
-// Failback generates what the failback of a resource, or of its group, needs, unless done has it.
-func (d *Draft) Failback(id string, done map[string]bool) (objections, notes []string, err error) {
-	top := d.c.ancestors(id)[0].ID()
-	f, ok := failbacks(d.c.Want)[top]
-	if !ok || done[top] {
-		return nil, nil, nil
-	}
-	done[top], d.c.Objections, d.c.Notes = true, nil, nil
-	err = d.c.generateFailback(top, f)
-	return d.c.Objections, d.c.Notes, err
-}
-
-// Root returns the document.
-func (d *Draft) Root() *cib.Element {
-	for _, id := range d.pinned {
-		if t, err := Find(d.c.Want, id); err == nil && !isRead(d.c.Want, id) {
-			d.c.delete(t)
-		}
-	}
-	return d.c.Want
-}
-
-// Placement is a constraint in the words of a [Definition]: Resource has Word for Target.
-type Placement struct{ Resource, Word, Target string }
-
-// PlacementOf returns the setting from which Set would make exactly this constraint.
-func PlacementOf(root, x *cib.Element) (Placement, bool) {
-	c := &Change{Want: root}
-	id, build, words := x.Get("rsc"), c.relation, map[string]string{"with": "with", "apart": "apart"}
-	targets := []string{x.Get("with-rsc")}
-	switch x.Name {
-	case "rsc_location":
-		build, words = c.location, map[string]string{"prefers": "prefer", "avoids": "avoid"}
-		targets = []string{x.Get("node"), x.Get("node") + "=" + strings.TrimPrefix(x.Get("score"), "-")}
-	case "rsc_order":
-		id, targets, words = x.Get("then"), []string{x.Get("first"), x.Get("first") + ":" + x.Get("first-action")}, map[string]string{"after": "after"}
-	}
-	for inID, word := range words {
-		if !strings.HasPrefix(x.ID(), id+"-"+inID+"-") {
-			continue
-		}
-		own, err := Find(root, id)
-		if err != nil || c.unit(id) != own {
-			continue
-		}
-		for _, target := range targets {
-			if e, err := build(own, inID, target); err == nil && cib.Equal(e, x) {
-				return Placement{id, word, target}, true
-			}
-		}
-	}
-	return Placement{}, false
-}
-
-// CheckOf returns the setting by which a constraint makes a resource need or follow a check.
-func CheckOf(root, x *cib.Element) (Placement, bool) {
-	name := plan.Needed(x)
-	if name == "" {
-		return Placement{}, false
-	}
-	t, _ := Find(root, name) // nil has no text
-	p := Placement{x.Get("rsc"), "check", checkText(t)}
-	if isFollowed(t) {
-		p.Word = "follow"
-	}
-	return p, p.Target != ""
-}
-
 // FailbackMeta is the meta attribute that stores [Definition.Failback].
 const FailbackMeta = failbackMeta
 
@@ -185,7 +74,10 @@ func Replacement(title string, live, want *cib.Element) *Change {
 	c.keepFenceable()
 	c.keepHeldBack()
 	for _, x := range constraints(live) {
-		if _, err := c.findConstraint(x.ID()); err != nil && plan.FencesDRBD(x) {
+		if !plan.FencesDRBD(x) {
+			continue
+		}
+		if _, err := c.findConstraint(x.ID()); err != nil {
 			c.Objections = append(c.Objections, fmt.Sprintf("the constraint %s would be lost, which keeps outdated DRBD data from being promoted", x.ID()))
 		}
 	}
@@ -244,13 +136,11 @@ func (c *Change) Differing() (ids []string) {
 // ChecksRunningResources reports whether a new check decides about a resource that exists already,
 // or about a group or clone with one. See [Change.StartChecks].
 func (c *Change) ChecksRunningResources() bool {
-	added := c.NewChecks()
+	added, live, want := c.NewChecks(), NewIndex(c.Live), NewIndex(c.Want)
 	return slices.ContainsFunc(constraints(c.Want), func(x *cib.Element) bool {
-		if !slices.ContainsFunc(added, func(t *cib.Element) bool { return attributeOf(t) == plan.Needed(x) }) {
-			return false
-		}
-		chain := c.ancestors(x.Get("rsc"))
-		return len(chain) > 0 && slices.ContainsFunc(withFollowers(c.Want, resourcesIn(chain[0])), func(e *cib.Element) bool { _, err := Find(c.Live, e.ID()); return err == nil })
+		name := plan.Needed(x)
+		return name != "" && slices.ContainsFunc(added, func(t *cib.Element) bool { return attributeOf(t) == name }) &&
+			slices.ContainsFunc(want.withFollowers(resourcesIn(want.outermost(x.Get("rsc")))), func(e *cib.Element) bool { return live.Resource(e.ID()) != nil })
 	})
 }
 

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"regexp"
+	"slices"
 
 	"github.com/quorate/quorate/cib"
 )
@@ -12,11 +13,15 @@ import (
 // XML returns a masked copy of a document.
 func XML(m Masker, e *cib.Element) *cib.Element { return rewrite(e, m.Value) }
 
-// rewrite copies a document with each value and text replaced by f, which gets the name that
+// rewrite returns a document with each value and text replaced by f, which gets the name that
 // the value goes by: for that of an nvpair or an expression, the name that it sets or tests.
+// Unchanged elements keep their identity.
 func rewrite(e *cib.Element, f func(name, value string) string) *cib.Element {
-	out := *e
-	out.Attrs, out.Children, out.Text = nil, nil, f("", e.Text)
+	out := e
+	if text := f("", e.Text); text != e.Text {
+		out = new(*e)
+		out.Text = text
+	}
 	for _, a := range e.Attrs {
 		name := a.Name
 		switch name {
@@ -25,13 +30,16 @@ func rewrite(e *cib.Element, f func(name, value string) string) *cib.Element {
 		case "name":
 			name = ""
 		}
-		a.Value = f(name, a.Value)
-		out.Attrs = append(out.Attrs, a)
+		out = out.WithAttr(a.Name, f(name, a.Value))
 	}
-	for _, c := range e.Children {
-		out.Children = append(out.Children, rewrite(c, f))
+	children := make([]*cib.Element, len(e.Children))
+	for i, c := range e.Children {
+		children[i] = rewrite(c, f)
 	}
-	return &out
+	if slices.Equal(children, e.Children) {
+		return out
+	}
+	return out.WithChildren(children...)
 }
 
 // Diff is [cib.Diff] with the secrets masked. A secret that has changed is still a difference.

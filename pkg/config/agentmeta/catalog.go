@@ -37,6 +37,8 @@ type Catalog struct {
 
 	mu    sync.Mutex
 	cache map[Name]entry
+	// parsed has the last text of each agent, which may have no file that tells of a change.
+	parsed map[Name]parsed
 }
 
 // Source tells of agents on behalf of a process that may not run them.
@@ -44,6 +46,11 @@ type Source interface {
 	List(ctx context.Context, class string) []Name
 	// Metadata fails with [ErrMissing] for an agent that is not installed.
 	Metadata(ctx context.Context, n Name) (string, error)
+}
+
+type parsed struct {
+	text  string
+	agent *Agent
 }
 
 // entry is what one version of an agent's file printed.
@@ -68,16 +75,16 @@ func (c *Catalog) Load(ctx context.Context, n Name) (*Agent, error) {
 		if err != nil {
 			return nil, err
 		}
-		return parseAs(n, text)
+		return c.parse(n, text)
 	}
 	file, err := os.Stat(c.program(n))
-	if err != nil {
+	if _, builtin := agents.Lookup(n.Class, n.Provider, n.Type); err != nil && !(builtin && n.Class == "ocf") {
 		return c.ask(ctx, n)
 	}
 	c.mu.Lock()
 	e, ok := c.cache[n]
 	c.mu.Unlock()
-	if ok && e.file.ModTime().Equal(file.ModTime()) && e.file.Size() == file.Size() && e.file.Mode() == file.Mode() {
+	if ok && sameVersion(e.file, file) {
 		return e.agent, e.err
 	}
 	a, err := c.ask(ctx, n)
@@ -90,6 +97,14 @@ func (c *Catalog) Load(ctx context.Context, n Name) (*Agent, error) {
 		c.cache[n] = entry{file, a, err}
 	}
 	return a, err
+}
+
+// sameVersion compares two looks at an agent's file. Without a file the agent is built in.
+func sameVersion(a, b os.FileInfo) bool {
+	if a == nil || b == nil {
+		return a == b
+	}
+	return a.ModTime().Equal(b.ModTime()) && a.Size() == b.Size() && a.Mode() == b.Mode()
 }
 
 // program returns the file that prints the metadata, or "" if the class has none.
@@ -125,7 +140,7 @@ func (c *Catalog) ask(ctx context.Context, n Name) (*Agent, error) {
 	case err != nil:
 		return nil, err
 	}
-	return parseAs(n, text)
+	return c.parse(n, text)
 }
 
 // installed reports whether a name is that of an agent, so that no other program is ever run.
@@ -135,7 +150,12 @@ func (c *Catalog) installed(ctx context.Context, n Name) bool {
 	return builtin || n.Class == "systemd" || n.Class == "service" || slices.Contains(c.List(ctx, n.Class), n)
 }
 
-func parseAs(n Name, text string) (*Agent, error) {
+func (c *Catalog) parse(n Name, text string) (*Agent, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if last, ok := c.parsed[n]; ok && last.text == text {
+		return last.agent, nil
+	}
 	a, err := Parse(text)
 	if err != nil {
 		return nil, fmt.Errorf("agent %s: %w", n, err)
@@ -143,6 +163,10 @@ func parseAs(n Name, text string) (*Agent, error) {
 	if b, ok := agents.Lookup(n.Class, n.Provider, n.Type); ok && b.MetaData() == text {
 		a.Builtin = b
 	}
+	if c.parsed == nil {
+		c.parsed = map[Name]parsed{}
+	}
+	c.parsed[n] = parsed{text, a}
 	return a, nil
 }
 

@@ -12,7 +12,7 @@ import (
 
 // IsResource reports whether an element is a resource of any kind.
 func IsResource(e *cib.Element) bool {
-	return slices.Contains([]string{"primitive", "group", "clone", "master", "bundle"}, e.Name)
+	return e.Name == "primitive" || e.Name == "group" || e.Name == "clone" || e.Name == "master" || e.Name == "bundle"
 }
 
 func resourcesByID(section *cib.Element) map[string]*cib.Element {

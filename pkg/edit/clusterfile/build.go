@@ -44,6 +44,9 @@ type builder struct {
 	// live gives the nodes, and the names of what is generated. With offline it is made up.
 	live    *cib.Element
 	offline bool
+	known   *edit.Index // of live
+	// types has the full name of each agent that the file names by its type alone.
+	types map[string]string
 	// newNames names the addresses of virtual services, and chooses their sync id, as a new cluster would.
 	newNames bool
 	// lookup resolves the names of real servers.
@@ -53,7 +56,7 @@ type builder struct {
 }
 
 func (f *File) builder(ctx context.Context, live *cib.Element, catalog *agentmeta.Catalog) *builder {
-	return &builder{problems: problems{file: f.Name}, ctx: ctx, catalog: catalog, now: time.Now(), top: f.top, installed: f.Installed, live: live, lines: map[string]int{}}
+	return &builder{problems: problems{file: f.Name}, ctx: ctx, catalog: catalog, now: time.Now(), top: f.top, installed: f.Installed, live: live, lines: map[string]int{}, types: map[string]string{}}
 }
 
 // Build works out the configuration that the file describes for a live document. Without one, it
@@ -153,6 +156,7 @@ func appendTo(root *cib.Element, name string, list ...*cib.Element) *cib.Element
 
 // build returns the document that the file describes, without state and with the references to secrets.
 func (b *builder) build() *cib.Element {
+	b.known = edit.NewIndex(b.live)
 	root := cib.Empty("")
 	root.Attrs = b.live.Attrs // not published yet
 	root = appendTo(b.settings(root), "nodes", b.nodes()...)

@@ -24,11 +24,12 @@ func Diff(ctx context.Context, before, after *cib.Element, catalog *agentmeta.Ca
 		use = forDiffOfSync
 	}
 	var files [2]*value
+	var hidden [2]*cib.Element
 	for i, root := range []*cib.Element{before, after} {
-		root, _ = withReferences(cib.WithoutStatus(root))
-		files[i], _ = describe(ctx, root, catalog, Membership{}, use) // what could not be applied can still be read
+		hidden[i], _ = withReferences(cib.WithoutStatus(root))
+		files[i], _, _ = describe(ctx, hidden[i], catalog, Membership{}, use) // what could not be applied can still be read
 	}
-	out = append(diffFields(files[0], files[1], ""), changedSecrets(before, after)...)
+	out = append(diffFields(files[0], files[1], ""), changedSecrets(before, after, hidden[0], hidden[1])...)
 	if len(out) == 0 { // the file does not show ids and other details without a meaning
 		for _, d := range plan.Diff(before, after) {
 			out = append(out, edit.DiffLine{Sign: "~", Text: d.String()})
@@ -38,13 +39,16 @@ func Diff(ctx context.Context, before, after *cib.Element, catalog *agentmeta.Ca
 }
 
 // changedSecrets names the hidden values that differ, since both files have the same reference for them.
-func changedSecrets(before, after *cib.Element) (out []edit.DiffLine) {
-	hiddenBefore, _ := withReferences(before)
-	hiddenAfter, _ := withReferences(after)
-	old, was, is := valuesIn(before), valuesIn(hiddenBefore), valuesIn(hiddenAfter)
-	mapValues(after, func(at slot, owner, _ *cib.Element, value string) string {
-		if was[at] == inCIB && is[at] == inCIB && old[at] != value {
-			out = append(out, edit.DiffLine{Sign: "~", Text: "the hidden value: " + strings.TrimSpace(at.name+" of "+owner.ID())})
+func changedSecrets(before, after, hiddenBefore, hiddenAfter *cib.Element) (out []edit.DiffLine) {
+	old, now, was, is := versionOf(before), versionOf(after), versionOf(hiddenBefore), versionOf(hiddenAfter)
+	mapValues(hiddenAfter, func(at slot, value string) string {
+		if value != inCIB {
+			return value
+		}
+		reference, _ := was.counterpart(at, is)
+		from, _ := old.counterpart(at, is)
+		if to, _ := now.counterpart(at, is); reference == inCIB && from != to {
+			out = append(out, edit.DiffLine{Sign: "~", Text: "the hidden value: " + at.what()})
 		}
 		return value
 	})
@@ -69,25 +73,24 @@ func linesOf(sign, indent string, v *value) (out []edit.DiffLine) {
 func (f field) alone() *value { return &value{kind: kindMap, fields: []field{f}} }
 
 func diffFields(a, b *value, indent string) (out []edit.DiffLine) {
-	var kept []field
+	kept, stays := map[string][]field{}, b.byName()
 	for _, f := range a.fields {
-		if b.get(f.name) == nil {
+		if stays[f.name] == nil {
 			out = append(out, linesOf("-", indent, f.alone())...)
 		} else {
-			kept = append(kept, f)
+			kept[f.name] = append(kept[f.name], f)
 		}
 	}
 	for _, f := range b.fields {
-		i := slices.IndexFunc(kept, func(k field) bool { return k.name == f.name })
-		if i < 0 {
+		if len(kept[f.name]) == 0 {
 			out = append(out, linesOf("+", indent, f.alone())...)
 			continue
 		}
-		old := kept[i]
-		kept = slices.Delete(kept, i, i+1)
+		old := kept[f.name][0]
+		kept[f.name] = kept[f.name][1:]
 		var inner []edit.DiffLine
 		switch {
-		case slices.Equal(linesOf("", "", old.value), linesOf("", "", f.value)):
+		case old.equal(f.value):
 			continue
 		case old.kind == kindMap && f.kind == kindMap:
 			if inner = diffFields(old.value, f.value, indent+"  "); inner == nil {
@@ -97,7 +100,7 @@ func diffFields(a, b *value, indent string) (out []edit.DiffLine) {
 			inner = slices.Concat(itemsOnlyIn("-", old.value, f.value, indent+"  "), itemsOnlyIn("+", f.value, old.value, indent+"  "))
 		}
 		if inner == nil {
-			out = slices.Concat(out, linesOf("-", indent, old.alone()), linesOf("+", indent, f.alone()))
+			out = append(append(out, linesOf("-", indent, old.alone())...), linesOf("+", indent, f.alone())...)
 		} else {
 			out = append(append(out, edit.DiffLine{Sign: " ", Text: indent + f.name + ":"}), inner...)
 		}

@@ -27,10 +27,8 @@ func Export(ctx context.Context, root *cib.Element, catalog *agentmeta.Catalog, 
 	out := new(Exported)
 	root, out.State = plan.WithoutState(cib.WithoutStatus(root))
 	root, out.Hidden = withReferences(withoutStarted(root))
-	top, err := describe(ctx, root, catalog, m, forNewCluster)
-	if err == nil {
-		out.Text, err = top.yaml()
-	}
+	var err error
+	_, out.Text, err = describe(ctx, root, catalog, m, forNewCluster)
 	return out, err
 }
 
@@ -86,6 +84,7 @@ type exporter struct {
 	matcher
 	ctx     context.Context
 	root    *cib.Element
+	index   *edit.Index
 	catalog *agentmeta.Catalog
 	members Membership
 	use     purpose
@@ -98,22 +97,27 @@ type exporter struct {
 	allGeneral bool
 	// primitives keeps the short forms between attempts.
 	primitives map[string]*value
+	// settings keeps the results of operationSettings, which most resources share with others.
+	settings map[operationsOf]opSettings
 }
 
 // describe returns the shortest file that builds to a configuration that means the same as root. If none does, it
 // returns the longest one and an error.
-func describe(ctx context.Context, root *cib.Element, catalog *agentmeta.Catalog, m Membership, use purpose) (*value, error) {
-	x := &exporter{matcher: newMatcher(root), ctx: ctx, root: root, catalog: catalog, members: m, use: use, forms: map[object]form{}, serving: true, primitives: map[string]*value{}}
+func describe(ctx context.Context, root *cib.Element, catalog *agentmeta.Catalog, m Membership, use purpose) (top *value, source []byte, err error) {
+	x := &exporter{matcher: newMatcher(root), ctx: ctx, root: root, index: edit.NewIndex(root), catalog: catalog, members: m, use: use, forms: map[object]form{}, serving: true, primitives: map[string]*value{}, settings: map[operationsOf]opSettings{}}
 	setup, err := lvs.Read(root)
 	x.services = err == nil && len(setup.Services) > 0
 	x.databases = databaseObjects(root)
 	for {
-		top := x.file()
-		built, err := x.rebuild(top)
+		top = x.file()
+		var built *cib.Element
+		if source, err = top.yaml(); err == nil {
+			built, err = x.rebuild(source)
+		}
 		var missing, extra []object
 		if err == nil {
 			if missing, extra = x.compare(built); len(missing)+len(extra) == 0 {
-				return top, nil
+				return top, source, nil
 			}
 		}
 		switch {
@@ -128,17 +132,13 @@ func describe(ctx context.Context, root *cib.Element, catalog *agentmeta.Catalog
 		case !x.allGeneral:
 			x.allGeneral = true
 		default:
-			return top, errors.Join(fmt.Errorf("this configuration has no form as a file (it would differ in %v); cibadmin -Q prints it", append(missing, extra...)), err)
+			return top, source, errors.Join(fmt.Errorf("this configuration has no form as a file (it would differ in %v); cibadmin -Q prints it", append(missing, extra...)), err)
 		}
 	}
 }
 
 // rebuild takes the way of a file that is applied to a new cluster with the same nodes.
-func (x *exporter) rebuild(top *value) (*cib.Element, error) {
-	source, err := top.yaml()
-	if err != nil {
-		return nil, err
-	}
+func (x *exporter) rebuild(source []byte) (*cib.Element, error) {
 	f, err := Parse("export", source)
 	if err != nil {
 		return nil, err

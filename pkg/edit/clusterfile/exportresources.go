@@ -1,6 +1,7 @@
 package clusterfile
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -165,14 +166,32 @@ func (x *exporter) primitive(p *cib.Element, d edit.Definition) *value {
 			v.setText("promotable", "true")
 		}
 		d.Operations = nil
-		if ops, ok := x.operationSettings(p, name, d); ok {
-			v.set("op", pairsValue(ops))
+		key := operationsOf{name, d.Promotable, x.meaning(p.First("operations")), fmt.Sprint(edit.Operations(p))}
+		s, known := x.settings[key]
+		if !known {
+			s.pairs, s.ok = x.operationSettings(p, name, d)
+			x.settings[key] = s
+		}
+		if s.ok {
+			v.set("op", pairsValue(s.pairs))
 		} else {
 			v.fields = append(v.fields, field{name: "operations", value: x.operationList(p)})
 		}
 	}
 	x.primitives[p.ID()] = v
 	return v.copied()
+}
+
+// operationsOf is all that the result of operationSettings depends on: what the operations mean, and the order of their settings.
+type operationsOf struct {
+	agent             agentmeta.Name
+	promotable        bool
+	meaning, settings string
+}
+
+type opSettings struct {
+	pairs []edit.Pair
+	ok    bool
 }
 
 func (v *value) copied() *value {
@@ -249,7 +268,7 @@ func (x *exporter) cloneMeta(clone, first *cib.Element, d edit.Definition, liste
 // withoutGenerated drops from the meta attributes of a resource the stickiness that the key follow stands for.
 func (x *exporter) withoutGenerated(e *cib.Element, meta []edit.Pair) []edit.Pair {
 	return slices.DeleteFunc(meta, func(p edit.Pair) bool {
-		return x.serving && p.Name == "resource-stickiness" && edit.FollowOf(x.root, e).Check != ""
+		return x.serving && p.Name == "resource-stickiness" && x.index.Follows(e)
 	})
 }
 
@@ -282,8 +301,8 @@ func (x *exporter) constraints(w *written) {
 			w.constraints = append(w.constraints, c)
 			continue
 		}
-		p, ok := edit.PlacementOf(x.root, c)
-		if check, found := edit.CheckOf(x.root, c); x.serving && found && check.Target != inCIB {
+		p, ok := x.index.PlacementOf(c)
+		if check, found := x.index.CheckOf(c); x.serving && found && check.Target != inCIB {
 			p, ok = check, true
 		}
 		if v := w.entries[p.Resource]; ok && v != nil {

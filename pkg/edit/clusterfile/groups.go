@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/pkg/config/diag"
-	"github.com/quorate/quorate/pkg/edit"
 )
 
 // inStartOrder tells the entries their groups, and puts the members of each together in the order in which they start.
@@ -88,7 +87,7 @@ func (b *builder) listedMembers(entries []entry) map[string][]string {
 // join at the end, unless it might be a renamed member.
 func (b *builder) keepOrder(group string, list []entry) {
 	var known, names []string
-	if old, err := edit.Find(b.live, group); err == nil && old.Name == "group" {
+	if old := b.known.Resource(group); old != nil && old.Name == "group" {
 		for _, p := range old.All("primitive") {
 			known = append(known, p.ID())
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/quorate/quorate/cib"
@@ -86,7 +87,7 @@ func (m matcher) meaning(e *cib.Element) string {
 	var parts []string
 	for _, a := range e.Attrs {
 		if (a.Name != "id" || !m.anonymous(e)) && (a.Name != "interval" || !once(e)) {
-			parts = append(parts, fmt.Sprintf("%s=%q", a.Name, a.Value))
+			parts = append(parts, a.Name+"="+counted(a.Value))
 		}
 	}
 	slices.Sort(parts)
@@ -98,7 +99,12 @@ func (m matcher) meaning(e *cib.Element) string {
 		case unordered(e):
 			return cmp.Compare(a.ID(), b.ID())
 		case a.Name == "op": // only the order of the recurring ones shows in a transition
-			rank := func(op *cib.Element) string { return map[bool]string{true: op.Get("name")}[once(op)] }
+			rank := func(op *cib.Element) string {
+				if once(op) {
+					return op.Get("name")
+				}
+				return ""
+			}
 			return cmp.Compare(rank(a), rank(b))
 		case a.Name == "nvpair" && a.Get("id-ref")+b.Get("id-ref") == "":
 			return cmp.Compare(a.Get("name"), b.Get("name"))
@@ -108,8 +114,11 @@ func (m matcher) meaning(e *cib.Element) string {
 	for _, c := range children {
 		parts = append(parts, m.meaning(c))
 	}
-	return fmt.Sprintf("<%s %q %s>", e.Name, e.Text, strings.Join(parts, " "))
+	return "<" + e.Name + " " + counted(e.Text) + " " + strings.Join(parts, " ") + ">"
 }
+
+// counted puts the length before a text, so that no text can pass for what follows it.
+func counted(s string) string { return strconv.Itoa(len(s)) + ":" + s }
 
 // role is what an element has in common with its counterpart in another version of its parent.
 func (m matcher) role(e *cib.Element) string {
@@ -184,13 +193,19 @@ func (m matcher) uniqueIDs(conf *cib.Element) *cib.Element {
 
 // mapTree applies f to every element, parents first. Unchanged elements keep their identity.
 func mapTree(e *cib.Element, f func(*cib.Element) *cib.Element) *cib.Element {
-	e = f(e)
-	children := slices.Clone(e.Children)
-	for i, c := range children {
-		children[i] = mapTree(c, f)
+	return mapChildren(f(e), func(c *cib.Element) *cib.Element { return mapTree(c, f) })
+}
+
+// mapChildren returns e itself if f changes no child.
+func mapChildren(e *cib.Element, f func(*cib.Element) *cib.Element) *cib.Element {
+	out := e
+	for i, c := range e.Children {
+		if changed := f(c); changed != c {
+			if out == e {
+				out = e.WithChildren(slices.Clone(e.Children)...)
+			}
+			out.Children[i] = changed // not published yet
+		}
 	}
-	if slices.Equal(children, e.Children) {
-		return e
-	}
-	return e.WithChildren(children...)
+	return out
 }

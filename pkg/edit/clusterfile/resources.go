@@ -57,19 +57,16 @@ func (b *builder) resources(root *cib.Element) *cib.Element {
 		b.fail(0, "checks", err)
 		return root
 	}
-	entries = b.resolveNames(root, entries)
+	entries = b.resolveNames(draft, root, entries)
 	for _, e := range entries {
 		b.relate(draft, root, e)
 	}
 	for _, c := range b.elements(b.top.get("cib").get("constraints"), "constraint") {
-		if err := draft.Constrain(c); err != nil {
-			b.fail(b.lines[c.ID()], c.ID(), err)
-		}
+		draft.Constrain(c)
 	}
-	done := map[string]bool{}
 	for _, e := range entries {
 		if v := cmp.Or(e.get("failback"), e.get("follow")); v != nil && len(b.list) == 0 {
-			objections, notes, err := draft.Failback(e.name, done)
+			objections, notes, err := draft.Failback(e.name)
 			if b.remark(e, objections, notes); err != nil {
 				b.fail(v.line, e.name, err)
 			}
@@ -80,7 +77,7 @@ func (b *builder) resources(root *cib.Element) *cib.Element {
 
 // remark passes on what package edit says of a resource, if that is new.
 func (b *builder) remark(e entry, objections, notes []string) {
-	if _, err := edit.Find(b.live, e.name); err == nil {
+	if b.known.Resource(e.name) != nil {
 		return
 	}
 	b.Notes = append(b.Notes, notes...)
@@ -93,6 +90,7 @@ func (b *builder) remark(e entry, objections, notes []string) {
 // of package edit takes time in proportion to the document.
 func (b *builder) define(base *cib.Element, entries []entry) (tops []*cib.Element) {
 	groups, defined := map[string]int{}, map[string]int{}
+	named := b.top.get("resources").byName()
 	claim := func(id string, line int) {
 		if first, twice := defined[id]; twice {
 			b.add(line, "choose another name", "the name %s is taken in line %d", id, first)
@@ -149,7 +147,7 @@ func (b *builder) define(base *cib.Element, entries []entry) (tops []*cib.Elemen
 		}
 		if group != "" {
 			groups[group] = len(tops)
-			claim(group, cmp.Or(e.get("group"), b.top.get("resources").get(group), e.value).line)
+			claim(group, cmp.Or(e.get("group"), named[group], e.value).line)
 		}
 		if top.Name == "clone" {
 			claim(top.ID(), e.line)
@@ -164,7 +162,7 @@ func (b *builder) primitive(root *cib.Element, e entry) (*edit.Change, error) {
 	d := edit.Definition{Agent: b.agentOf(e), Params: pairsOf(e.get("params")), Meta: pairsOf(e.get("meta")), Ops: pairsOf(e.get("op")),
 		Group: e.group, Clone: truth(e.get("clone")), Promotable: truth(e.get("promotable")), Targets: e.get("node").strings(),
 		WithoutQuorum: e.get("without-quorum").optional(), Notify: e.get("notify").optional(), Operations: b.operations(e)}
-	old, _ := edit.Find(b.live, e.name) // nil if it is new
+	old := b.known.Resource(e.name) // nil if it is new
 	if name, full := agentmeta.ParseName(d.Agent); full && d.Operations == nil && name.Provider != "quorate" {
 		switch _, err := b.catalog.Load(b.ctx, name); {
 		case err == nil:
@@ -186,8 +184,18 @@ func (b *builder) agentOf(e entry) string {
 		agent = "stonith:" + strings.TrimPrefix(agent, "stonith:")
 	}
 	// A type keeps the provider that it has got, whatever has been installed since.
-	if old, err := edit.Find(b.live, e.name); err == nil && old.Get("type") == agent {
+	if old := b.known.Resource(e.name); old != nil && old.Get("type") == agent {
 		return agentmeta.NameOf(old).String()
+	}
+	// Finding a type takes a look at all installed agents.
+	if _, full := agentmeta.ParseName(agent); !full && e.get("operations") == nil {
+		if b.types[agent] == "" {
+			b.types[agent] = agent // which fails again, with the line of each resource
+			if name, _, err := edit.LoadAgent(b.ctx, b.catalog, agent); err == nil {
+				b.types[agent] = name.String()
+			}
+		}
+		return b.types[agent]
 	}
 	return agent
 }
@@ -232,7 +240,7 @@ func (b *builder) resourceNamed(root *cib.Element, name string) string {
 
 // resolveNames adds the entries that virtual services make for their addresses, and drops those
 // that name nothing.
-func (b *builder) resolveNames(root *cib.Element, entries []entry) (out []entry) {
+func (b *builder) resolveNames(draft *edit.Draft, root *cib.Element, entries []entry) (out []entry) {
 	for _, f := range b.top.get("lvs").all() {
 		v := &value{kind: kindMap, fields: slices.DeleteFunc(slices.Clone(f.fields), func(x field) bool { return !slices.Contains(addressKeys, x.name) })}
 		if len(v.fields) == 0 {
@@ -251,7 +259,7 @@ func (b *builder) resolveNames(root *cib.Element, entries []entry) (out []entry)
 		}
 		if e.get("agent") == nil {
 			e.name = b.resourceNamed(root, e.name)
-			if _, err := edit.Find(root, e.name); err != nil {
+			if !draft.Has(e.name) {
 				b.add(e.line, "add agent, or use the name of a group, clone, virtual service or database of this file", "%s has no agent", e.name)
 				continue
 			}

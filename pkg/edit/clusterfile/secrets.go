@@ -50,16 +50,6 @@ func isReference(s string) bool {
 // isRead reports whether apply has to read what a reference refers to.
 func isRead(s string) bool { return strings.HasPrefix(s, fromFile) || strings.HasPrefix(s, fromEnv) }
 
-// sameCount reports whether two documents have as many values that only their order tells apart.
-func sameCount(at slot, a, b map[slot]string) bool {
-	for at.number = 1; ; at.number++ {
-		_, inA := a[at]
-		if _, inB := b[at]; !inA || !inB {
-			return inA == inB
-		}
-	}
-}
-
 // need notes a secret. The store has one value for each name of a resource.
 func (b *builder) need(s Secret, first map[secrets.Entry]Secret) (isNew bool) {
 	other, known := first[s.Entry]
@@ -115,61 +105,21 @@ func isPath(name, value string) bool {
 	return filepath.IsAbs(value) && slices.ContainsFunc([]string{"file", "script", "path", "dir", "sshkey"}, func(end string) bool { return strings.HasSuffix(strings.ToLower(name), end) })
 }
 
-// slot is a place for a value that two versions of a configuration have in common.
-type slot struct {
-	owner, tag, name, attribute string
-	// rule is the id of the rule of its set. number tells apart the values that have all else in common.
-	rule   string
-	number int
-}
-
-// mapValues applies f to every attribute but ids. owner is the nearest element with an id that means something.
-func mapValues(root *cib.Element, f func(at slot, owner, e *cib.Element, value string) string) *cib.Element {
-	count := map[slot]int{}
-	var visit func(e, owner *cib.Element, set, rule string) *cib.Element
-	visit = func(e, owner *cib.Element, set, rule string) *cib.Element {
-		if isSet(e.Name) {
-			if set, rule = e.Name, ""; e.First("rule") != nil {
-				rule = e.First("rule").ID()
-			}
-		} else if !(matcher{}).anonymous(e) {
-			owner = e
-		}
-		out := e
-		for _, a := range e.Attrs {
-			if a.Name != "id" {
-				at := slot{owner: owner.Name + " " + owner.ID(), tag: set + " " + e.Name, name: e.Get("name"), attribute: a.Name, rule: rule}
-				count[at]++
-				at.number = count[at]
-				out = out.WithAttr(a.Name, f(at, owner, e, a.Value))
-			}
-		}
-		children := slices.Clone(e.Children)
-		for i, c := range children {
-			children[i] = visit(c, owner, set, rule)
-		}
-		return out.WithChildren(children...)
-	}
-	conf := root.First("configuration")
-	return root.WithReplaced(conf, visit(conf, conf, "", ""))
-}
-
-func valuesIn(root *cib.Element) map[slot]string {
-	out := map[slot]string{}
-	mapValues(root, func(at slot, _, _ *cib.Element, value string) string {
-		out[at] = value
-		return value
-	})
-	return out
-}
+// what names a slot in a message.
+func (at slot) what() string { return strings.TrimSpace(at.name + " of " + at.ownerID) }
 
 // withReferences replaces the secrets in a document, and names those that only the CIB has.
 func withReferences(root *cib.Element) (_ *cib.Element, hidden []string) {
-	masked := valuesIn(root.WithChildren(mask.XML(mask.Masker{}, root.First("configuration"))))
-	return mapValues(root, func(at slot, owner, _ *cib.Element, value string) string {
-		switch shown, known := masked[at]; {
+	conf := mask.XML(mask.Masker{}, root.First("configuration"))
+	plain, masked, hasSecrets := versionOf(root), versionOf(root.WithChildren(conf)), conf != root.First("configuration")
+	return mapValues(root, func(at slot, value string) string {
+		shown, known := value, true
+		if hasSecrets {
+			shown, known = masked.counterpart(at, plain)
+		}
+		switch {
 		case known && (shown != value || value == mask.Hidden) && !isPath(at.name, value):
-			hidden = append(hidden, strings.TrimSpace(at.name+" of "+owner.ID()))
+			hidden = append(hidden, at.what())
 			return inCIB
 		case value == inCIB || strings.HasPrefix(value, notSecret) || isRead(strings.TrimPrefix(value, IsSecret)):
 			return notSecret + value
@@ -180,42 +130,47 @@ func withReferences(root *cib.Element) (_ *cib.Element, hidden []string) {
 
 // resolveSecrets gives the references the values that the CIB has for them, and refuses secrets in the file.
 func (b *builder) resolveSecrets(want *cib.Element) *cib.Element {
-	live, wanted, first := valuesIn(b.live), valuesIn(want), map[secrets.Entry]Secret{}
-	return mapValues(b.withLines(want, "", 0), func(at slot, owner, e *cib.Element, value string) string {
-		what := strings.TrimSpace(at.name + " of " + owner.ID())
+	want = b.withLines(want, "", 0)
+	live, wanted, first := versionOf(b.live), versionOf(want), map[secrets.Entry]Secret{}
+	return mapValues(want, func(at slot, value string) string {
+		owner, e := at.owner, at.element
 		_, _, ofService := lvs.SecretSetting(at.name)
-		storable := owner.Name == "primitive" && at.attribute == "value" && (at.tag == "instance_attributes nvpair" || ofService && owner.ID() == lvs.DirectorID) &&
+		storable := owner.Name == "primitive" && at.attribute == "value" && (at.set == "instance_attributes" && at.tag == "nvpair" || ofService && owner.ID() == lvs.DirectorID) &&
 			!agents.IsAddress(owner.Get("class"), owner.Get("provider"), owner.Get("type"))
 		named := at.attribute == "value" && e.Name == "nvpair" && mask.Secret(at.name)
 		if rest, marked := strings.CutPrefix(value, IsSecret); marked && isRead(rest) {
 			named, value = true, rest
 		}
-		switch old, has := live[at]; {
+		old, has := "", false
+		if value == inCIB || value == inStore {
+			old, has = live.counterpart(at, wanted)
+		}
+		switch {
 		case strings.HasPrefix(value, notSecret):
 			return value[len(notSecret):]
-		case value == inCIB && has && !sameCount(at, live, wanted):
-			b.add(e.Line, "keep the sets as they are, or give the value", "%s is in several sets, and it is not clear which of them %s stands for", what, inCIB)
+		case value == inCIB && has && len(live.having(at)) != len(wanted.having(at)):
+			b.add(e.Line, "keep the sets as they are, or give the value", "%s is in several sets, and it is not clear which of them %s stands for", at.what(), inCIB)
 		case value == inCIB && has:
 			return old
 		case value == inCIB && !b.offline:
-			b.add(e.Line, "write secret:file:///PATH or secret:env://NAME, or else the value", "%s stands for the value in the CIB, but the cluster has no %s", inCIB, what)
+			b.add(e.Line, "write secret:file:///PATH or secret:env://NAME, or else the value", "%s stands for the value in the CIB, but the cluster has no %s", inCIB, at.what())
 		case value == inStore && at.name == definition.PasswordParam && definition.IsServer(owner): // it is generated
 		case storable && (value == inStore || named && isReference(value)):
-			s := Secret{Entry: secrets.Entry{Resource: owner.ID(), Name: at.name}, Reference: value, What: what, Line: e.Line}
+			s := Secret{Entry: secrets.Entry{Resource: owner.ID(), Name: at.name}, Reference: value, What: at.what(), Line: e.Line}
 			if b.need(s, first) && (value != inStore || old != inStore) {
 				b.Secrets = append(b.Secrets, s)
 			}
 			return inStore
 		case isRead(value) && storable:
-			b.add(e.Line, "put "+IsSecret+" before it to have it read, or "+notSecret+" if it is the value itself", "%s could be a reference to a secret, or a URL", what)
+			b.add(e.Line, "put "+IsSecret+" before it to have it read, or "+notSecret+" if it is the value itself", "%s could be a reference to a secret, or a URL", at.what())
 		case isRead(value):
-			b.add(e.Line, "put "+notSecret+" before it if it is the value itself", "%s cannot be a reference: only the parameters of agents other than addresses can be secret", what)
+			b.add(e.Line, "put "+notSecret+" before it if it is the value itself", "%s cannot be a reference: only the parameters of agents other than addresses can be secret", at.what())
 		case named && value != "" && value != inCIB && value != inStore && !isPath(at.name, value):
 			remedy := "if it is no secret, put " + notSecret + " before it"
 			if storable {
 				remedy = referenceRemedy + "; " + remedy
 			}
-			b.add(e.Line, remedy, "%s looks like a secret, which must not be in this file", what)
+			b.add(e.Line, remedy, "%s looks like a secret, which must not be in this file", at.what())
 		}
 		return value
 	})

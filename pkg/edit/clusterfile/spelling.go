@@ -56,7 +56,7 @@ var takeOff = []string{"sync", "stonith-action", "fencing-action", "pcmk_reboot_
 // keepSpelling keeps the cluster's values where the file has what a YAML library makes of them.
 // A parameter that went from yes to true would restart its resource. A value in quotes is meant as it is.
 func (b *builder) keepSpelling(want *cib.Element) *cib.Element {
-	live, quoted := valuesIn(b.live), map[[2]string]bool{}
+	live, wanted, quoted := versionOf(b.live), versionOf(want), map[[2]string]bool{}
 	b.top.walk(func(v *value) {
 		for _, f := range v.fields {
 			if f.quoted {
@@ -64,12 +64,15 @@ func (b *builder) keepSpelling(want *cib.Element) *cib.Element {
 			}
 		}
 	})
-	return mapValues(want, func(at slot, _, e *cib.Element, value string) string {
+	return mapValues(want, func(at slot, value string) string {
+		if value != "true" && value != "false" && strings.IndexAny(value, "+-0123456789") != 0 { // no library makes that of another text
+			return value
+		}
 		name := at.attribute
-		if e.Name == "nvpair" {
+		if at.tag == "nvpair" {
 			name = at.name
 		}
-		if old, has := live[at]; has && old != value && respelled(old) == value && !quoted[[2]string{name, value}] {
+		if old, has := live.counterpart(at, wanted); has && old != value && respelled(old) == value && !quoted[[2]string{name, value}] {
 			return old
 		}
 		return value

@@ -87,6 +87,21 @@ func (v *value) get(name string) *value {
 	return nil
 }
 
+// byName is for a value that may have thousands of fields.
+func (v *value) byName() map[string]*value {
+	out := make(map[string]*value, len(v.all()))
+	for _, f := range slices.Backward(v.all()) {
+		out[f.name] = f.value
+	}
+	return out
+}
+
+// equal reports whether two values say the same in the same order.
+func (v *value) equal(w *value) bool {
+	return v.kind == w.kind && v.text == w.text && slices.EqualFunc(v.items, w.items, (*value).equal) &&
+		slices.EqualFunc(v.fields, w.fields, func(a, b field) bool { return a.name == b.name && a.equal(b.value) })
+}
+
 // walk calls f for a value and all that it contains.
 func (v *value) walk(f func(*value)) {
 	f(v)
