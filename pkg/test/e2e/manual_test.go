@@ -66,9 +66,8 @@ func TestManualPostgreSQL(t *testing.T) {
 	}
 	const packaged = "install -d -o postgres /var/lib/postgresql /var/run/postgresql /var/log/postgresql /var/lib/pgbackrest /var/log/pgbackrest"
 	// A node's /etc consists of links to that of the host, and nobody types a password.
-	inLab := []string{"pg_dropcluster --stop 15 main", "rm -f /etc/postgresql /etc/pgbackrest.conf /etc/pgbackrest", "/var/lib/postgresql/15/db", "$(echo /var/lib/postgresql/*/db)",
-		"sudo -iu postgres createuser --pwprompt app", `runuser -u postgres -- psql -c "create user app password 'secret'"`,
-		"sudo -iu postgres", "cd /var/lib/postgresql; runuser -u postgres --"}
+	inLab := []string{"pg_dropcluster --stop 17 main", "rm -f /etc/postgresql /etc/pgbackrest.conf /etc/pgbackrest", "/var/lib/postgresql/17/db", "$(echo /var/lib/postgresql/*/db)",
+		"createuser --pwprompt app", `psql -c "create user app password 'secret'"`}
 	address := netip.MustParseAddr("192.0.2.20")
 	sql := func(host, options, q string) string {
 		return "psql 'postgresql://app:secret@" + host + "/app?connect_timeout=2" + options + "' -Atc '" + q + "'"
@@ -82,7 +81,6 @@ func TestManualPostgreSQL(t *testing.T) {
 	}
 	m.script("every node", packaged)
 	m.follow(gettingStarted, "Form the cluster")
-	m.script("n1", "quorate fence disable")
 	for _, b := range m.blocks(guide, "Set it up") {
 		if b.place != "" {
 			m.script(b.place, strings.NewReplacer(inLab...).Replace(b.text))
