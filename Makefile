@@ -16,7 +16,7 @@ build: ## build bin/quorate, one static binary
 
 .PHONY: docs
 docs: ## rewrite the generated tables and schemas in docs/
-	$(GO) test ./agents ./pkg/cli/program ./pkg/config/configcheck ./pkg/edit/clusterfile ./pkg/finding ./pkg/test/manual -run 'Page$$|Schema$$' -update
+	$(GO) test ./agents ./pkg/cli/program ./pkg/config/configcheck ./pkg/config/hacf ./pkg/edit/clusterfile ./pkg/finding ./pkg/test/manual -run 'Page$$|Schema$$' -update
 
 BIN ?= bin/quorate
 install: build ## install the binary, command and agent links, schemas, units, documents and completion under PREFIX; overwrites no foreign file

@@ -2,51 +2,46 @@ package hacf
 
 import (
 	"os"
-	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/quorate/quorate/ccm/link"
+	"github.com/quorate/quorate/pkg/test/generated"
 )
 
-// docs/ha.cf.md has every directive in the right section with its default, every
-// method of authkeys, and nothing else.
-func TestDocumentation(t *testing.T) {
-	text, err := os.ReadFile("../../../docs/ha.cf.md")
+const page = "../../../docs/ha.cf.md"
+
+// TestDirectivesPage gives docs/ha.cf.md a row for every directive. Those without effect
+// share a row if they have the same reason.
+func TestDirectivesPage(t *testing.T) {
+	tables, unused := map[string]generated.Table{}, generated.Table{{"Directives", "Note"}}
+	for _, d := range directives {
+		switch i := slices.IndexFunc(unused, func(row []string) bool { return row[1] == d.Note }); {
+		case d.Support == Supported:
+			if tables[d.Section] == nil {
+				tables[d.Section] = generated.Table{{"Directive", "Default", "Meaning"}}
+			}
+			tables[d.Section] = append(tables[d.Section], []string{generated.Code(d.Name + " " + d.Syntax), d.Default, d.Summary})
+		case i >= 0:
+			unused[i][0] += ", " + generated.Code(d.Name)
+		default:
+			unused = append(unused, []string{generated.Code(d.Name), d.Note})
+		}
+	}
+	tables["Accepted without effect"] = unused
+	generated.Tables(t, page, tables)
+}
+
+func TestMethodsAreDocumented(t *testing.T) {
+	text, err := os.ReadFile(page)
 	if err != nil {
 		t.Fatal(err)
 	}
-	type row struct{ section, second string }
-	rows, section := map[string]row{}, ""
-	quoted := regexp.MustCompile("`([^` ]+)[^`]*`")
-	for line := range strings.Lines(string(text)) {
-		if title, ok := strings.CutPrefix(line, "## "); ok {
-			section = strings.TrimSpace(title)
-		}
-		if cells := strings.Split(strings.ReplaceAll(line, `\|`, ""), "|"); len(cells) > 3 {
-			for _, m := range quoted.FindAllStringSubmatch(cells[1], -1) {
-				rows[m[1]] = row{section, strings.TrimSpace(cells[2])}
-			}
-		}
-	}
-	for _, d := range Directives() {
-		switch r, ok := rows[d.Name]; {
-		case !ok:
-			t.Errorf("%s is not documented", d.Name)
-		case (d.Support != Supported) != (r.section == "Accepted without effect"):
-			t.Errorf("%s does not belong under %q", d.Name, r.section)
-		case d.Support == Supported && r.second != d.Default:
-			t.Errorf("the default of %s is %q, not %q", d.Name, d.Default, r.second)
-		}
-		delete(rows, d.Name)
-	}
+	_, section, _ := strings.Cut(string(text), "\n## authkeys\n")
 	for _, m := range link.Methods() {
-		if rows[string(m)].section != "authkeys" {
+		if !strings.Contains(section, generated.Code(string(m))) {
 			t.Errorf("the method %s is not documented", m)
 		}
-		delete(rows, string(m))
-	}
-	for name := range rows {
-		t.Errorf("%s is documented but does not exist", name)
 	}
 }
