@@ -26,6 +26,8 @@ type About struct {
 	// Moved that it was moved or banned by hand.
 	Nodes          []string
 	Stopped, Moved bool
+	// LeftAlone tells that its own settings keep it in maintenance.
+	LeftAlone bool
 	// Whole is the clone or bundle around it, which is what can be started, stopped and
 	// moved; "" if it can itself.
 	Whole string
@@ -45,7 +47,7 @@ func Tell(root *cib.Element, id string, now time.Time) (*About, error) {
 	if a.Why == nil {
 		a.Why = &pengine.Why{Resource: id, Sentence: cmp.Or(res.Refused[id], "the policy engine tells nothing of "+id)}
 	}
-	a.Stopped = edit.Disabled(e)
+	a.Stopped, a.LeftAlone = edit.Disabled(e), edit.LeftAlone(e)
 	r := res.Find(id)
 	if !r.OK() { // an anonymous clone has copies of it only
 		r = res.Find(id + ":0")
@@ -54,7 +56,7 @@ func Tell(root *cib.Element, id string, now time.Time) (*About, error) {
 		return a, nil
 	}
 	for _, n := range res.Nodes() {
-		if n.Online() && !n.Standby() && n.Kind() != "ping" && n.Kind() != "remote" && movable(r, e, n) {
+		if n.Online() && !n.Standby() && !n.Maintenance() && n.Kind() != "ping" && n.Kind() != "remote" && movable(r, e, n) {
 			a.Nodes = append(a.Nodes, n.Name())
 		}
 	}
@@ -90,8 +92,9 @@ func resourceView(ctx context.Context, q *question) (*About, error) {
 
 // aboutNode is what quorate why NODE says, and the node's attributes.
 type aboutNode struct {
-	Name, Text string
-	Attributes []pengine.Param
+	Name, Text           string
+	Standby, Maintenance bool
+	Attributes           []pengine.Param
 }
 
 func nodeView(ctx context.Context, q *question) (_ *aboutNode, err error) {
@@ -123,5 +126,5 @@ func tellNode(in health.Input, id string) (*aboutNode, error) {
 	}
 	fate := health.FateOf(in.Root, res, n)
 	err = fate.AddLoss(in)
-	return &aboutNode{Name: n.Name(), Text: fate.String(), Attributes: attrs}, err
+	return &aboutNode{Name: n.Name(), Text: fate.String(), Standby: n.Standby(), Maintenance: n.Maintenance(), Attributes: attrs}, err
 }

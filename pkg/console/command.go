@@ -75,7 +75,7 @@ certificate is the one whose SHA-256 "quorate remote fingerprint" prints.`,
 			if hours < 1 {
 				return exitcode.Errorf(exitcode.Usage, "console: --hours %d: a link holds for an hour or more", hours)
 			}
-			secret, err := accounts.Visit{User: cib.Owner, ReadOnly: true, Until: time.Now().Add(time.Duration(hours) * time.Hour)}.Ticket(state)
+			secret, err := accounts.NewLink(state, accounts.Visit{User: cib.Owner}, accounts.LinkRequest{Length: time.Duration(hours) * time.Hour, Note: "quorate console link"}, time.Now())
 			if err != nil {
 				return exitcode.Errorf(exitcode.IOErr, "console: %w", err)
 			}

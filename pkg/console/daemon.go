@@ -4,16 +4,16 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"time"
 
 	"github.com/quorate/quorate/pkg/auth/access"
+	"github.com/quorate/quorate/pkg/auth/accounts"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/config/agentmeta"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
 // ask makes one of the console's own requests.
-func ask[T client.Login | time.Duration | agentmeta.Name](ctx context.Context, c *client.Client, verb string, argument T) (*client.Response, error) {
+func ask[T client.Login | accounts.LinkRequest | agentmeta.Name | string](ctx context.Context, c *client.Client, verb string, argument T) (*client.Response, error) {
 	body, err := json.Marshal(argument)
 	if err != nil {
 		return nil, err

@@ -66,7 +66,7 @@ func (s *server) events(w http.ResponseWriter, r *http.Request, v visitor) {
 	}
 	defer leave()
 	f := s.feeds.join(v)
-	defer s.feeds.leave(v.User, f)
+	defer s.feeds.leave(v, f)
 	from, _ := strconv.ParseInt(r.Header.Get("Last-Event-ID"), 10, 64)
 	tick := time.NewTicker(beatEvery)
 	defer tick.Stop()

@@ -204,7 +204,8 @@ func rest(ctx context.Context, d time.Duration) {
 // only what is new.
 const linger = time.Minute
 
-// feeds are the feeds that are read or were read lately, by account.
+// feeds are the feeds that are read or were read lately, by account and link: a feed is
+// interrupted when the ticket that it uses ends.
 type feeds struct {
 	ctx  context.Context
 	dial func(ticket string) (*client.Client, error)
@@ -213,11 +214,13 @@ type feeds struct {
 	open map[string]*feed
 }
 
+func (v visitor) feedName() string { return v.User + " " + v.Link }
+
 // join returns the feed of an account; leave must follow.
 func (x *feeds) join(v visitor) *feed {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	f := x.open[v.User]
+	f := x.open[v.feedName()]
 	if f == nil {
 		f = &feed{tmpl: x.tmpl}
 		f.dial = func() (*client.Client, error) { return x.dial(*f.ticket.Load()) }
@@ -226,7 +229,7 @@ func (x *feeds) join(v visitor) *feed {
 		f.page.Store(&page{number: time.Now().UnixMicro(), next: make(chan struct{})})
 		var ctx context.Context
 		ctx, f.stop = context.WithCancel(x.ctx)
-		x.open[v.User] = f
+		x.open[v.feedName()] = f
 		go f.run(ctx)
 	}
 	f.ticket.Store(&v.ticket)
@@ -234,13 +237,13 @@ func (x *feeds) join(v visitor) *feed {
 	return f
 }
 
-func (x *feeds) leave(user string, f *feed) {
+func (x *feeds) leave(v visitor, f *feed) {
 	time.AfterFunc(linger, func() {
 		x.mu.Lock()
 		defer x.mu.Unlock()
 		if f.watchers--; f.watchers == 0 {
 			f.stop()
-			delete(x.open, user)
+			delete(x.open, v.feedName())
 		}
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/client"
@@ -13,14 +14,11 @@ import (
 	"github.com/quorate/quorate/pkg/health/events"
 )
 
-// timelineLength is how many events are listed.
-const timelineLength = 200
-
 // timelineView is what quorate events says, newest first.
 func timelineView(ctx context.Context, q *question) ([]events.Entry, error) {
 	list, err := client.Query[[]events.Entry](ctx, q.daemon, &client.Request{Verb: client.VerbEvents})
 	slices.Reverse(list)
-	return list[:min(len(list), timelineLength)], err
+	return list, err
 }
 
 // logged is how many versions of the configuration are listed.
@@ -39,15 +37,36 @@ func logView(ctx context.Context, q *question) ([]history.Entry, error) {
 
 // versionDiff is what one version of the configuration changed.
 type versionDiff struct {
-	From, To history.Entry
-	Lines    []edit.DiffLine
+	From, To      history.Entry
+	before, after *cib.Element
+	Lines         []edit.DiffLine
 }
 
 func diffView(ctx context.Context, q *question) (*versionDiff, error) {
 	if err := q.compute(ctx); err != nil {
 		return nil, err
 	}
-	return diffOf(ctx, q.daemon, q.text("id"))
+	d, err := diffOf(ctx, q.daemon, q.text("id"))
+	if err == nil {
+		d.Lines = clusterfile.Diff(ctx, d.before, d.after, q.catalog())
+	}
+	return d, err
+}
+
+// takeBack undoes the change that made one version.
+func takeBack(ctx context.Context, q *question) (*edit.Change, error) {
+	live, err := q.document(ctx)
+	if err != nil {
+		return nil, err
+	}
+	d, err := diffOf(ctx, q.daemon, q.text("version"))
+	if err != nil {
+		return nil, err
+	}
+	if d.To.ByCluster() {
+		return nil, fmt.Errorf("%w: the cluster has made this change itself", errInvalid)
+	}
+	return edit.TakeBack(live, d.before, d.after, time.Now())
 }
 
 func diffOf(ctx context.Context, c *client.Client, version string) (*versionDiff, error) {
@@ -69,5 +88,5 @@ func diffOf(ctx context.Context, c *client.Client, version string) (*versionDiff
 			return nil, err
 		}
 	}
-	return &versionDiff{list[i-1], list[i], clusterfile.Diff(ctx, roots[0], roots[1], catalogOf(c))}, nil
+	return &versionDiff{From: list[i-1], To: list[i], before: roots[0], after: roots[1]}, nil
 }

@@ -55,6 +55,7 @@ type Node struct {
 	// Standby tells that the configuration or an attribute keeps it out of service;
 	// Arbiter that it runs nothing ever.
 	Standby, Arbiter bool
+	Maintenance      bool
 	// Runs are the primitives that are active there.
 	Runs []Place
 }
@@ -145,11 +146,14 @@ func changed(root *cib.Element) string {
 	if who != "" {
 		who = "by " + who
 	}
-	return strings.TrimSpace(root.Get("cib-last-written") + " " + who)
+	if t, err := time.Parse(time.ANSIC, root.Get("cib-last-written")); err == nil { // in UTC
+		return strings.TrimSpace(when(t) + " " + who)
+	}
+	return who
 }
 
 func drawNode(n pengine.Node, dc string) Node {
-	out := Node{Name: n.Name(), State: strings.ToLower(n.Status()), Tone: Good, DC: n.Name() == dc, Standby: n.Standby()}
+	out := Node{Name: n.Name(), State: strings.ToLower(n.Status()), Tone: Good, DC: n.Name() == dc, Standby: n.Standby(), Maintenance: n.Maintenance()}
 	switch {
 	case n.Unclean():
 		out.State, out.Tone = "lost: what it does is not known", Bad

@@ -18,6 +18,8 @@ import (
 type proposal struct {
 	*edit.Proposal
 	operation operation
+	// done is what the user is told once it is applied.
+	done string
 	// Form has the fields of the request.
 	Form url.Values
 	// Partial tells that all this is about what the account may read only.
@@ -84,36 +86,36 @@ func preview(ctx context.Context, q *question) (*proposal, error) {
 }
 
 // apply does what was shown: if the request has come to mean something else since, nothing.
-func apply(ctx context.Context, q *question) (string, error) {
+func apply(ctx context.Context, q *question) (*proposal, error) {
 	seen, forced := q.text("for"), q.text("force") != ""
 	for attempts, probe := new(edit.Attempts), true; ; {
 		p, err := propose(ctx, q)
 		if err != nil {
-			return "", err
+			return nil, err
 		}
 		report, err := p.Review(ctx, q.daemon, probe)
 		switch {
 		case err != nil:
-			return "", err
+			return nil, err
 		case p.Plan != nil && !p.is(seen):
 			version, _, _ := strings.Cut(seen, "-")
-			return "", fmt.Errorf("%w: what you saw was for %s, and it is %s now: look again", cib.ErrMoved, version, p.Plan.For)
+			return nil, fmt.Errorf("%w: what you saw was for %s, and it is %s now: look again", cib.ErrMoved, version, p.Plan.For)
 		case len(p.Objections) > 0 && !forced:
-			return "", fmt.Errorf("%w: %s", errInvalid, strings.Join(p.Objections, "; "))
+			return nil, fmt.Errorf("%w: %s", errInvalid, strings.Join(p.Objections, "; "))
 		}
 		probe = probe && (report == nil || len(report.Hazards) > 0) // a probe takes long, and the addresses were free
-		done := p.Title
+		p.done = p.Title
 		if perform := p.operation.perform; perform != nil {
-			done, err = perform(ctx, q, p)
+			p.done, err = perform(ctx, q, p)
 		} else {
 			err = p.Apply(ctx, q.daemon, cmp.Or(q.text("why"), p.Title))
 		}
 		if attempts.Again(ctx, err) {
 			continue
 		} else if err != nil {
-			return "", err
+			return nil, err
 		}
 		q.server.log.Info(fmt.Sprintf("%s: %s", q.visitor.User, p.Title))
-		return done, nil
+		return p, nil
 	}
 }

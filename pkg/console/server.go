@@ -93,8 +93,9 @@ func (s *server) routes() []route {
 		{"GET /visitor", true, s.who},
 		{"GET /events", true, s.events},
 		{"POST /plan", false, asHTML(s, "plan", preview)},
-		{"POST /apply", false, asJSON(s, apply)},
+		{"POST /apply", false, s.applyAndFollow},
 		{"POST /link", false, asJSON(s, makeLink)},
+		{"POST /revoke", false, asJSON(s, revokeLink)},
 	}
 	for name, v := range views {
 		list = append(list, route{"GET /" + name, v.audience == linksToo, asHTML(s, name, v.show)})

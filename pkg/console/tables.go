@@ -31,6 +31,7 @@ var views = map[string]view{
 	"constraints": newView(linksToo, constraintsView),
 	"diff":        newView(linksToo, diffView),
 	"form":        newView(accountsOnly, formView),
+	"links":       newView(accountsOnly, linksView),
 	"log":         newView(linksToo, logView),
 	"node":        newView(linksToo, nodeView),
 	"options":     newView(linksToo, optionsView),
@@ -48,7 +49,9 @@ type operation struct {
 }
 
 // operations has those that are not an [edit.Action].
-var operations = map[string]operation{}
+var operations = map[string]operation{
+	"take-back": {change: takeBack},
+}
 
 func operationOf(q *question) operation {
 	if op, ok := operations[q.text("do")]; ok {

@@ -18,8 +18,8 @@ func (c *Change) clusterMaintenance(on bool) error {
 	return err
 }
 
-// leftAlone reports whether an element itself takes the resource out of the cluster's hands.
-func leftAlone(e *cib.Element) bool {
+// LeftAlone reports whether an element itself takes the resource out of the cluster's hands.
+func LeftAlone(e *cib.Element) bool {
 	maintenance, _ := cib.ParseBool(Value(e, "meta_attributes", "maintenance"))
 	return maintenance || isFalse(Value(e, "meta_attributes", "is-managed"))
 }
@@ -31,7 +31,7 @@ func (c *Change) maintenance(e *cib.Element, on bool) error {
 		members = append(members, Pair{Name: "is-managed"})
 		title, own = "End the maintenance of "+e.ID(), members
 		parents := c.ancestors(e.ID())
-		if i := slices.IndexFunc(parents, leftAlone); i >= 0 && parents[i] != e {
+		if i := slices.IndexFunc(parents, LeftAlone); i >= 0 && parents[i] != e {
 			return fmt.Errorf("%w: %s is part of %s, which is in maintenance; end that", ErrInvalid, e.ID(), parents[i].ID())
 		}
 	}
@@ -42,7 +42,7 @@ func (c *Change) maintenance(e *cib.Element, on bool) error {
 			return x
 		case x.ID() == e.ID():
 			return c.withPairs(x, "meta_attributes", own...)
-		case leftAlone(x) != on:
+		case LeftAlone(x) != on:
 			return c.withPairs(x, "meta_attributes", members...)
 		}
 		return x

@@ -147,7 +147,7 @@ func (c *Change) move(e *cib.Element, r Request, now time.Time) error {
 			return fmt.Errorf("%w: %w", ErrInvalid, err)
 		}
 		end = span.After(now).UTC().Format("2006-01-02 15:04:05Z")
-		c.Title += " until " + end
+		c.Title += " until " + span.After(now).Local().Format("2006-01-02 15:04:05 MST")
 	}
 	c.dropMoves(e, name)
 	if err := c.appendTo("constraints", plan.Preference(e.ID(), role, name, end)); err != nil {

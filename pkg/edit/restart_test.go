@@ -137,7 +137,7 @@ func TestMaintenanceOfAGroupAndItsMembers(t *testing.T) {
 	if _, err := (Request{Do: Manage, Resource: "nginx"}).Change(t.Context(), root, nil, time.Now()); !errors.Is(err, ErrInvalid) {
 		t.Errorf("a member leaves the maintenance of its group: %v", err)
 	}
-	if root = carriedOut(t, root, Request{Do: Manage, Resource: "web"}); slices.ContainsFunc(Resources(root), leftAlone) {
+	if root = carriedOut(t, root, Request{Do: Manage, Resource: "web"}); slices.ContainsFunc(Resources(root), LeftAlone) {
 		t.Errorf("something is still left alone:\n%s", root.Path("configuration", "resources"))
 	}
 }

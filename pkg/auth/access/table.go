@@ -68,8 +68,12 @@ const (
 	VerbLogin = "login"
 	// VerbVisit returns the accounts.Visit of the caller's ticket.
 	VerbVisit = "visit"
-	// VerbLink takes a time.Duration and returns a read-only ticket in Response.Text.
+	// VerbLink takes an accounts.LinkRequest and returns a read-only ticket in Response.Text.
 	VerbLink = "link"
+	// VerbLinks returns each accounts.Link that the caller has made, and all if no roles limit the caller.
+	VerbLinks = "links"
+	// VerbRevokeLink takes the id of one of those, and ends it.
+	VerbRevokeLink = "revoke-link"
 	// VerbAgents returns the installed agents of the class Request.Agent.
 	VerbAgents = "agents"
 	// VerbMetadata takes the name of an installed agent and returns its metadata in Response.XML.
@@ -124,7 +128,9 @@ var Requests = map[string]Rule{
 	adminapi.Verb:    {Root, Socket},
 	client.VerbStore: {Root, Socket},
 
-	VerbLogin: {None, Anonymous},
-	VerbVisit: {None, console},
-	VerbLink:  {None, Session},
+	VerbLogin:      {None, Anonymous},
+	VerbVisit:      {None, console},
+	VerbLink:       {None, Session},
+	VerbLinks:      {None, Session},
+	VerbRevokeLink: {None, Session},
 }

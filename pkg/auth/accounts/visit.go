@@ -51,6 +51,8 @@ type Visit struct {
 	User     string
 	Until    time.Time
 	ReadOnly bool
+	// Link is the id of a read-only link, "" for a session.
+	Link string
 	// Stamp is that of the account, "" for a link that root made on the node. With another
 	// password the visit ends.
 	Stamp string `json:"-"`
@@ -72,7 +74,7 @@ var ErrVisitEnded = errors.New("the session or link has ended")
 const (
 	keyFile  = "console.key"
 	keyBytes = 32
-	// sessionMark ends the text of a ticket that is not read-only.
+	// sessionMark ends the text of a ticket where that of a link has its id.
 	sessionMark = "session"
 )
 
@@ -92,11 +94,11 @@ func (v Visit) Ticket(stateDir string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	fields := []string{v.User, strconv.FormatInt(v.Until.Unix(), 10), v.Stamp}
-	if !v.ReadOnly {
-		fields = append(fields, sessionMark)
+	kind := sessionMark
+	if v.ReadOnly {
+		kind = v.Link
 	}
-	text := strings.Join(fields, ":")
+	text := strings.Join([]string{v.User, strconv.FormatInt(v.Until.Unix(), 10), v.Stamp, kind}, ":")
 	return base64.RawURLEncoding.EncodeToString([]byte(text)) + "." + base64.RawURLEncoding.EncodeToString(sign(key, text)), nil
 }
 
@@ -110,11 +112,15 @@ func VerifyVisit(stateDir, configDir, ticket string, now time.Time) (Visit, erro
 	text, err1 := base64.RawURLEncoding.DecodeString(a)
 	mac, err2 := base64.RawURLEncoding.DecodeString(b)
 	f := strings.Split(string(text), ":")
-	if err1 != nil || err2 != nil || !hmac.Equal(mac, sign(key, string(text))) || len(f) < 3 {
+	if err1 != nil || err2 != nil || !hmac.Equal(mac, sign(key, string(text))) || len(f) != 4 {
 		return Visit{}, ErrVisitEnded
 	}
 	end, err := strconv.ParseInt(f[1], 10, 64)
-	v := Visit{User: f[0], Until: time.Unix(end, 0), Stamp: f[2], ReadOnly: len(f) != 4 || f[3] != sessionMark}
+	v := Visit{User: f[0], Until: time.Unix(end, 0), Stamp: f[2], ReadOnly: f[3] != sessionMark}
+	if err == nil && v.ReadOnly {
+		v.Link = f[3]
+		_, err = readLink(stateDir, v.Link)
+	}
 	if err != nil || !now.Before(v.Until) || v.Stamp != "" && v.Stamp != Stamp(configDir, v.User) {
 		return Visit{}, ErrVisitEnded
 	}

@@ -198,11 +198,16 @@ func (s *Store) Add(changes ...Change) error {
 	return nil
 }
 
+// ByCluster reports whether the daemon has made the version itself.
+func (e Entry) ByCluster() bool {
+	return e.Client == "crmd" || e.Client == "attrd" || e.Client == "haresources"
+}
+
 // Author tells who made the version, as far as the document has recorded that.
 func (e Entry) Author() string {
 	var who string
 	switch {
-	case e.Client == "crmd" || e.Client == "attrd" || e.Client == "haresources": // User is still that of an earlier version
+	case e.ByCluster(): // User is still that of an earlier version
 		who = "the cluster"
 	case e.User != "" && e.Client != "":
 		who = e.User + " with " + e.Client

@@ -4,6 +4,8 @@
 // Templates ask for these with attributes:
 //   a href="#NAME?QUERY"   opens a view; so does form data-look="NAME", with its fields as the query
 //   data-do="NAME"         previews an operation, with a form's fields or a button's other data attributes
+//   data-post="PATH"       a form that is sent without a preview
+//   data-key="TEXT"        tells repeated elements apart from one drawing to the next, as an id does
 //   data-was="VALUE"       a field that is sent only if the user has changed it
 //   data-closes            the view closes when the operation is made
 //   data-still             the view does not follow the cluster
@@ -15,7 +17,7 @@ import { arrange, morph } from "/morph.js";
 const $ = (selector, root = document) => root.querySelector(selector);
 const all = (selector, root = document) => [...root.querySelectorAll(selector)];
 const side = $("#side"), ask = $("#ask"), stale = $("#stale"), done = $("#done");
-let source, heard = 0;
+let source, user, heard = 0;
 
 // element makes the one element of a piece of HTML, which the server has escaped.
 function element(html) {
@@ -115,12 +117,14 @@ async function enter() {
     const v = await (await call("visitor")).json();
     document.body.classList.toggle("guest", v.only);
     grant(v.rights);
+    if (v.user !== user) drafts.clear();
+    user = v.user;
     $("#who").textContent = v.only ? `read-only until ${v.until}` : "";
     $("#logout").textContent = `Log out ${v.user}`;
     $("#login").hidden = true;
     $("main").hidden = $("nav").hidden = false;
     follow();
-    route();
+    if (shown !== address()) route();
   } catch (e) {
     if (e.status === 401) return;
     tell(e.message);
@@ -212,11 +216,12 @@ async function route(body) {
   if (mine !== turn || !source) return;
   shown = at;
   present(side, body);
+  side.append(done); // beside a modal dialog, notices would be neither seen nor read out
 }
 
 function go(at, body) {
   if (at !== address()) history.pushState(null, "", at ? "#" + at : location.pathname);
-  route(body);
+  return route(body);
 }
 
 addEventListener("hashchange", () => route());
@@ -234,8 +239,9 @@ async function refresh() {
     const body = await load(at).catch((e) => (e.status === 403 || e.status === 422) && errorBody(e));
     if (!body || mine !== turn || at !== shown) continue;
     body.tabIndex = -1;
-    morph($(".body", side), body);
+    const old = morph($(".body", side), body);
     adjust();
+    if (document.activeElement === document.body) old.focus({ preventScroll: true }); // what had the focus is gone
   }
   refreshing = false;
 }
@@ -275,37 +281,78 @@ async function preview(request, origin) {
 
 async function apply(form) {
   const { request, origin } = previewed;
+  let answer;
   try {
-    const text = await (await call("/apply", [...fields(form), ...request])).json();
-    ask.close();
-    origin.reset?.();
-    if (side.contains(origin)) drafts.delete(shown);
-    if ("closes" in origin.dataset) go("");
-    refresh();
-    announce(text);
+    answer = await call("/apply", [...fields(form), ...request, ["follow", "1"]]);
   } catch (e) {
     if (e.status === 409) await preview(request, origin); // it means something else by now
-    complain($(".apply", ask) ?? $(".body", ask), e);
+    return complain($(".apply", ask) ?? $(".body", ask), e);
   }
+  ask.close();
+  origin.reset?.();
+  if (side.contains(origin)) {
+    drafts.delete(shown);
+    if ("closes" in origin.dataset) go("");
+  }
+  refresh();
+  followChange(answer).then((again) => again && !ask.open && preview(request, origin));
+}
+
+// followChange tells how the cluster carries a change out. It returns whether a further step is due.
+async function followChange(answer) {
+  const say = notice();
+  let title = "The change", last;
+  try {
+    for await (const line of jsonLines(answer)) {
+      if (typeof line === "string") title = line;
+      else say((last = line).state, { busy: `${title} …`, good: `Done: ${title}`, bad: `Not completed: ${title}` }[line.state], line.text);
+    }
+  } catch {
+    // The connection has broken, which is told below.
+  }
+  if (!last || last.state === "busy") say("bad", title, "The change is stored, but the console lost sight of its outcome.");
+  return last?.again;
+}
+
+async function* jsonLines(answer) {
+  const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
+  for (let rest = "", chunk; !(chunk = await reader.read()).done; ) {
+    const lines = (rest + chunk.value).split("\n");
+    rest = lines.pop();
+    yield* lines.map((line) => JSON.parse(line));
+  }
+}
+
+// notice returns the function that writes one notice. Good news goes by itself, bad news stays.
+function notice() {
+  const box = element(`<div><svg aria-hidden="true"><use/></svg><b></b><button type="button" aria-label="Dismiss">×</button><small></small></div>`);
+  $("button", box).addEventListener("click", () => box.remove());
+  return (state, title, text = "") => {
+    box.className = "notice " + state;
+    $("svg", box).setAttribute("class", "mark " + state);
+    $("use", box).setAttribute("href", "#" + state);
+    $("b", box).textContent = title;
+    $("small", box).textContent = text;
+    if (!box.isConnected && source) {
+      for (const old of all(".good.notice", done)) old.remove();
+      done.append(box);
+    }
+    if (state === "good") setTimeout(() => box.remove(), 8000);
+  };
 }
 
 // complain shows an error in a form, which keeps what was typed.
 function complain(form, error) {
-  $(".error", form)?.remove();
   form.append(errorLine(error));
-}
-
-// announce says that a change is made. Beside a modal dialog it would be neither seen nor read out.
-function announce(text) {
-  (side.open ? side : document.body).append(done);
-  done.textContent = "Done: " + text;
-  clearTimeout(announce.timer);
-  announce.timer = setTimeout(() => done.replaceChildren(), 8000);
 }
 
 document.addEventListener("click", (e) => {
   const button = e.target.closest("button[data-do]"), dialog = e.target.closest("dialog");
-  if (button) busy(button, () => preview(Object.entries(button.dataset), button));
+  const link = e.target.closest("a[href^='#']");
+  if (link && !(e.ctrlKey || e.metaKey || e.shiftKey)) {
+    e.preventDefault(); // the link keeps the focus, and gets it back from the view
+    busy(link, () => go(link.hash.slice(1)));
+  } else if (button) busy(button, () => preview(Object.entries(button.dataset), button));
   else if (e.target.matches(".close") || (e.target === dialog && beside(dialog, e))) dialog === side ? go("") : ask.close();
 });
 
@@ -323,23 +370,25 @@ side.addEventListener("close", () => {
 document.addEventListener("submit", (e) => {
   const form = e.target, button = e.submitter ?? form;
   e.preventDefault();
+  if (!form.matches("#login")) $(":scope > .error", form)?.remove();
   if (form.dataset.do) busy(button, () => preview([...fields(form, e.submitter), ["do", form.dataset.do]], form));
   else if (form.matches(".apply")) busy(button, () => apply(form));
   else if (form.dataset.look) {
     const at = form.dataset.look + "?" + new URLSearchParams(new FormData(form));
     busy(button, () => load(at).then((body) => go(at, body), (error) => complain(form, error)));
-  } else if (form.matches(".share")) busy(button, () => share(form).catch((error) => complain(form, error)));
+  } else if (form.dataset.post) busy(button, () => post(form).catch((error) => complain(form, error)));
 });
 
-async function share(form) {
-  const path = await (await call("/link", new FormData(form))).json();
-  const out = element(`<input readonly aria-label="The link">`);
-  out.value = new URL(path, location.origin + "/").href;
-  form.replaceChildren(out);
+// post sends a form. The answer is a new link if the form has a field for one, and a sentence otherwise.
+async function post(form) {
+  const text = await (await call(form.dataset.post, new FormData(form))).json(), out = $(".made input", form);
+  form.reset();
+  drafts.delete(shown);
+  refresh();
+  if (!out) return notice()("good", text);
+  out.value = new URL(text, location.origin).href;
+  out.focus();
   out.select();
 }
-
-$("#share").addEventListener("click", () => present(ask, element(`<div class="body"><h2>Share a view</h2><p>Whoever has the link sees the cluster as you do and can change nothing.</p>
-<form class="share"><label>It holds for <select name="for"><option value="1h">1 hour</option><option value="8h" selected>8 hours</option><option value="168h">1 week</option></select></label> <button class="main">Make a link</button></form></div>`)));
 
 enter();

@@ -33,7 +33,7 @@ function choice(select) {
 // key tells which nodes of two drawings stand for the same thing; equal keys are matched in their order.
 function key(node) {
   if (node.nodeType !== Node.ELEMENT_NODE) return node.nodeName;
-  const identity = node.getAttribute("id") ?? (node.localName === "option" ? node.value : node.getAttribute("name") ?? node.getAttribute("data-do") ?? node.classList[0]);
+  const identity = node.getAttribute("id") ?? node.getAttribute("data-key") ?? (node.localName === "option" ? node.value : node.getAttribute("name") ?? node.getAttribute("data-do") ?? node.classList[0]);
   return `${node.nodeName} ${identity}`;
 }
 

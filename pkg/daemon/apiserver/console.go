@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/cib"
@@ -50,7 +51,7 @@ func (s *Server) consoleLogin(req *client.Request) *client.Response {
 	if err != nil {
 		return Refusal(err)
 	}
-	return s.ticket(accounts.Visit{User: l.User, Stamp: stamp, Until: time.Now().Add(accounts.SessionLength)})
+	return ticketAnswer(accounts.Visit{User: l.User, Stamp: stamp, Until: time.Now().Add(accounts.SessionLength)}.Ticket(s.cfg.StateDir))
 }
 
 func consoleVisit(who Caller, root *cib.Element) *client.Response {
@@ -63,16 +64,39 @@ func consoleVisit(who Caller, root *cib.Element) *client.Response {
 }
 
 func (s *Server) consoleLink(who Caller, req *client.Request) *client.Response {
-	var length time.Duration
-	if json.Unmarshal(req.Edit, &length) != nil || length <= 0 || length > accounts.LongestLink {
+	var r accounts.LinkRequest
+	if json.Unmarshal(req.Edit, &r) != nil || r.Length <= 0 || r.Length > accounts.LongestLink {
 		return &client.Response{Code: exitcode.Usage, Error: fmt.Sprintf("a link holds for up to %v", accounts.LongestLink)}
 	}
-	return s.ticket(accounts.Visit{User: who.User, Stamp: who.visit.Stamp, Until: time.Now().Add(length), ReadOnly: true})
+	return ticketAnswer(accounts.NewLink(s.cfg.StateDir, who.visit, r, time.Now()))
 }
 
-func (s *Server) ticket(v accounts.Visit) *client.Response {
-	ticket, err := v.Ticket(s.cfg.StateDir)
-	if err != nil {
+// linksOf returns the links that a caller may see and revoke.
+func (s *Server) linksOf(who Caller, root *cib.Element) []accounts.Link {
+	all := root != nil && cib.ACLOf(root, who.Account()).Unlimited()
+	return slices.DeleteFunc(accounts.Links(s.cfg.StateDir, s.cfg.ConfigDir, time.Now()), func(l accounts.Link) bool { return !all && l.User != who.User })
+}
+
+func (s *Server) revokeLink(allowed []accounts.Link, req *client.Request) *client.Response {
+	var id string
+	if json.Unmarshal(req.Edit, &id) != nil {
+		return Unreadable()
+	}
+	i := slices.IndexFunc(allowed, func(l accounts.Link) bool { return l.ID == id })
+	if i < 0 {
+		return &client.Response{Code: exitcode.NoSuchObject, Error: "this account has no such link; it may have ended already"}
+	}
+	if err := allowed[i].Revoke(s.cfg.StateDir); err != nil {
+		return &client.Response{Code: exitcode.IOErr, Error: err.Error()}
+	}
+	return &client.Response{}
+}
+
+func ticketAnswer(ticket string, err error) *client.Response {
+	switch {
+	case errors.Is(err, accounts.ErrLinkRefused):
+		return &client.Response{Code: exitcode.Usage, Error: err.Error()}
+	case err != nil:
 		return &client.Response{Code: exitcode.IOErr, Error: err.Error()}
 	}
 	return &client.Response{Text: ticket}

@@ -101,6 +101,10 @@ func (s *Server) serve(ctx context.Context, peer Caller, req *client.Request, re
 		return reply(consoleVisit(who, document()))
 	case access.VerbLink:
 		return reply(s.consoleLink(who, req))
+	case access.VerbLinks:
+		return reply(JSON(s.linksOf(who, document()), nil))
+	case access.VerbRevokeLink:
+		return reply(s.revokeLink(s.linksOf(who, document()), req))
 	}
 	return s.node.Serve(ctx, who, view, req, reply)
 }

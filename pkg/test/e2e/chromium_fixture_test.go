@@ -31,7 +31,7 @@ func openConsole(c *cluster) *consoleTab {
 	c.expectExit("litsha22", 0, "echo a password | quorate remote passwd root")
 	cmd := exec.CommandContext(t.Context(), program(t)["/lab/bin/quorate"], "console", "--listen", "127.0.0.1:0", "--state-dir", dir)
 	// Only root can follow the path into the node, and the console does not stay root.
-	cmd.Dir, cmd.Env = root+"/run/heartbeat", append(os.Environ(), "HA_RUNDIR=.")
+	cmd.Dir, cmd.Env = root+"/run/heartbeat", append(os.Environ(), "HA_RUNDIR=.", "TZ=Asia/Tokyo")
 	log, err := cmd.StderrPipe()
 	if err == nil {
 		err = cmd.Start()

@@ -25,6 +25,10 @@ func TestConsoleInChromium(t *testing.T) {
 		b.fill(editor, fields...)
 	}
 	b.shows(".cluster.good", "The cluster is healthy")
+	b.checkAddressesAndKeyboard()
+	b.checkInputIsKept()
+	b.checkTakeBack()
+	b.checkReadOnly()
 
 	// A mistake is named in the preview; an address that fails everywhere turns the headline red.
 	add("#add-resource", "IPaddr", "resource", "mail", "param.ip", "<b>nonsense")
@@ -36,7 +40,9 @@ func TestConsoleInChromium(t *testing.T) {
 	b.click(preview)
 	b.confirm("Start mail")
 	b.shows(".cluster.bad", "start of mail failed")
+	b.shows(".notice.bad", "Not completed: Add mail")
 	b.look("down")
+	b.click(".notice.bad button")
 
 	edit("mail", "param.ip", "192.168.71.206")
 	b.click(preview)
@@ -52,7 +58,7 @@ func TestConsoleInChromium(t *testing.T) {
 	b.click(preview)
 	b.confirm("prefer: litsha23")
 	c.owned(mail, "litsha23")
-	const constraint = "#side .constraint:has([value=mail-prefers-litsha23])"
+	const constraint = "#side .entry:has([value=mail-prefers-litsha23])"
 	b.fill(constraint, "value", "-INFINITY")
 	b.look("constraints")
 	b.click(constraint + " .changes")

@@ -179,7 +179,7 @@ func TestEveryRequestAsEveryAccount(t *testing.T) {
 		})
 		session := g.overConsole("", client.Request{Verb: access.VerbLogin, Edit: encoded(client.Login{User: account, Password: "pw"})}).Text
 		try(account, right, access.Session, func(req client.Request) client.Response { return g.overConsole(session, req) })
-		link := g.overConsole(session, client.Request{Verb: access.VerbLink, Edit: encoded(time.Hour)}).Text
+		link := g.overConsole(session, client.Request{Verb: access.VerbLink, Edit: encoded(accounts.LinkRequest{Length: time.Hour})}).Text
 		try(account, right, access.Link, func(req client.Request) client.Response { return g.overConsole(link, req) })
 	}
 	if answer := g.overConsole("root", sample(client.VerbCIB, 0)); answer.Code != exitcode.NoPerm {
