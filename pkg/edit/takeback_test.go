@@ -70,10 +70,12 @@ func TestTakeBack(t *testing.T) {
 
 	// A resource that has only moved into a group must not lose its later settings.
 	x, _ := Find(start, "x")
-	alone := start.WithReplaced(x, nil)
-	all := alone.Path("configuration", "resources")
-	alone = alone.WithReplaced(all, all.WithChild(x))
-	if _, err := TakeBack(after(start, param("x", "fake", "1")), alone, start, time.Now()); err == nil || !strings.Contains(err.Error(), "x has been changed again") {
+	alone := &Change{Want: start}
+	alone.replace(x, nil)
+	if err := alone.appendTo("resources", x); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := TakeBack(after(start, param("x", "fake", "1")), alone.Want, start, time.Now()); err == nil || !strings.Contains(err.Error(), "x has been changed again") {
 		t.Errorf("out of its group: %v", err)
 	}
 }

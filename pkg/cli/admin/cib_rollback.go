@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/config/plan"
 	changes "github.com/quorate/quorate/pkg/edit"
+	"github.com/quorate/quorate/pkg/edit/outcome"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
@@ -68,7 +69,7 @@ func (r *rollback) run(cmd *cobra.Command) error {
 	var live *cib.Element
 	err := with(cmd, r.env, func(ctx context.Context, c *client.Client) (err error) {
 		if r.old, err = documentAt(ctx, c, r.version); err == nil {
-			runner.AwaitStarts(ctx, c)
+			outcome.AwaitStarts(ctx, c)
 			live, err = c.Document(ctx)
 		}
 		return err

@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/pkg/config/plan"
 	"github.com/quorate/quorate/pkg/edit"
 	"github.com/quorate/quorate/pkg/edit/clusterfile"
+	"github.com/quorate/quorate/pkg/edit/outcome"
 	"github.com/quorate/quorate/pkg/lvs"
 	lvsop "github.com/quorate/quorate/pkg/lvs/operate"
 	"github.com/quorate/quorate/pkg/postgres/definition"
@@ -107,7 +108,7 @@ func (a *applier) explain(ctx context.Context, stored bool, err error) error {
 }
 
 func (a *applier) workOut(ctx context.Context) (*work, error) {
-	runner.AwaitStarts(ctx, a.client)
+	outcome.AwaitStarts(ctx, a.client)
 	live, err := wholeDocument(ctx, a.client)
 	if err != nil {
 		return nil, err

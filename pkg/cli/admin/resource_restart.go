@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/pkg/cli/runner"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/edit"
+	"github.com/quorate/quorate/pkg/edit/outcome"
 	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
@@ -35,7 +36,7 @@ PostgreSQL database it is quorate postgres restart.`,
 	return editCommand(env, c, func(ctx context.Context, r *runner.Runner, args []string) error {
 		id := args[0]
 		root, err := connected(ctx, env, func(ctx context.Context, c *client.Client) (*cib.Element, error) {
-			runner.AwaitStarts(ctx, c)
+			outcome.AwaitStarts(ctx, c)
 			return c.Document(ctx)
 		})
 		if err != nil {

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm"
-	"github.com/quorate/quorate/pkg/cli/runner"
 	"github.com/quorate/quorate/pkg/client/adminapi"
+	"github.com/quorate/quorate/pkg/edit/outcome"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
@@ -85,6 +85,6 @@ func (c *Cluster) roll(ctx context.Context, change adminapi.Change) error {
 			return err
 		}
 	}
-	runner.AwaitProbes(ctx, c.Env.RunDir)
+	outcome.AwaitProbes(ctx, c.Env.RunDir)
 	return c.Await(ctx, "quorum", func() bool { return true })
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/cli/runner"
 	"github.com/quorate/quorate/pkg/client/adminapi"
+	"github.com/quorate/quorate/pkg/edit/outcome"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
@@ -196,7 +196,7 @@ func (c *Cluster) awaitJoins(ctx context.Context, names []string) error {
 		if err := c.awaitVoter(ctx, name, c.Edition(), func(r *adminapi.Report) bool { return r.Ready && !r.Restarts() }); err != nil {
 			return err
 		}
-		runner.AwaitProbes(ctx, c.Env.RunDir)
+		outcome.AwaitProbes(ctx, c.Env.RunDir)
 	}
 	return nil
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/quorate/quorate/pkg/config/plan"
 	"github.com/quorate/quorate/pkg/edit"
 	"github.com/quorate/quorate/pkg/edit/clusterfile"
+	"github.com/quorate/quorate/pkg/edit/outcome"
 	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
@@ -116,6 +117,11 @@ func (r *Runner) Run(ctx context.Context, work func(root *cib.Element) (*edit.Ch
 		}
 		return r.Await(ctx, c, p)
 	}
+}
+
+// Await prints how the cluster reacts to a change that is stored.
+func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) (*health.Report, error) {
+	return outcome.Watch{Progress: r.Env.Stdout, Result: r.Env.Stdout, Timeout: r.Timeout, Partial: r.partial}.Await(ctx, c, p)
 }
 
 // Store makes the change of a proposal whose objections have been dealt with, and says so.

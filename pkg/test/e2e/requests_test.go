@@ -77,7 +77,7 @@ func (g *gateway) exchange(c net.Conn, r *bufio.Reader, line []byte) (answer cli
 	return answer
 }
 
-func encoded[T client.Request | client.Login | time.Duration](v T) []byte {
+func encoded[T client.Request | client.Login | accounts.LinkRequest](v T) []byte {
 	b, _ := json.Marshal(v) // these types always can be
 	return b
 }

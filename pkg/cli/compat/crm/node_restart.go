@@ -8,9 +8,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/quorate/quorate/pkg/cli"
-	"github.com/quorate/quorate/pkg/cli/runner"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/config/configcheck"
+	"github.com/quorate/quorate/pkg/edit/outcome"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
@@ -90,7 +90,7 @@ func restarted(ctx context.Context, env *cli.Env, old *client.Status) (*client.S
 	for {
 		s, err := client.StatusAt(ctx, env.RunDir)
 		if err == nil && !s.Started.Equal(old.Started) && (s.Lease.Valid || !old.Lease.Valid) && (s.View.Quorum || !old.View.Quorum) {
-			runner.AwaitProbes(ctx, env.RunDir)
+			outcome.AwaitProbes(ctx, env.RunDir)
 			return s, nil
 		}
 		select {

@@ -1,9 +1,11 @@
-package runner
+// Package outcome waits for the cluster to carry a change out, for the commands and the console.
+package outcome
 
 import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -27,9 +29,18 @@ const (
 	progressEvery = 10 * time.Second
 )
 
+// Watch is how a change is followed.
+type Watch struct {
+	// Progress gets a line for each operation, and Result the state of the resources in the end.
+	Progress, Result io.Writer
+	Timeout          time.Duration
+	// Partial tells that the account may read only a part of the document.
+	Partial bool
+}
+
 // Await prints the operations that succeed or fail until the cluster has reacted to a
 // change, and then the outcome.
-func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) (*health.Report, error) {
+func (w Watch) Await(ctx context.Context, c *client.Client, p *edit.Proposal) (*health.Report, error) {
 	begun := time.Now()
 	initial, err := pengine.Schedule(p.Live, begun, pengine.Options{LocalOnly: true})
 	if err != nil {
@@ -40,7 +51,7 @@ func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 	progress := func(text string) {
 		if !printed[text] {
 			printed[text], lastPrint = true, time.Now()
-			fmt.Fprintln(r.Env.Stdout, " ", text)
+			fmt.Fprintln(w.Progress, " ", text)
 		}
 	}
 	journal := edit.NewJournal(p, ids)
@@ -58,7 +69,7 @@ func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 			return nil, err
 		}
 		maps.Copy(ids, p.Occupants(res))
-		if !r.partial {
+		if !w.Partial {
 			maps.Copy(ids, p.Consequences(root, initial, res))
 		}
 		for _, op := range journal.Read(root) {
@@ -78,7 +89,7 @@ func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 			}
 		}
 		var ops []string
-		if r.partial { // a plan made from a part of the document is not the cluster's
+		if w.Partial { // a plan made from a part of the document is not the cluster's
 			ops = busy(ctx, c)
 		} else {
 			outstanding := edit.Outstanding(res, ids)
@@ -121,8 +132,8 @@ func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 		}
 		switch quiet++; {
 		case len(ops) == 0:
-		case time.Since(begun) > r.Timeout:
-			return nil, exitcode.Errorf(exitcode.Timeout, "still waiting for %s after %v. The change is stored and the cluster carries on; see quorate status", ops[0], r.Timeout)
+		case time.Since(begun) > w.Timeout:
+			return nil, exitcode.Errorf(exitcode.Timeout, "still waiting for %s after %v. The change is stored and the cluster carries on; see quorate status", ops[0], w.Timeout)
 		default:
 			if quiet = 0; time.Since(lastPrint) > progressEvery {
 				progress(fmt.Sprintf("waiting for %s (%s)", ops[0], health.Age(time.Since(begun))))
@@ -133,7 +144,7 @@ func (r *Runner) Await(ctx context.Context, c *client.Client, p *edit.Proposal) 
 	if slices.ContainsFunc(p.Requests, func(req *client.Request) bool { return req.Verb == client.VerbCleanup }) {
 		recheck(ctx, c, ids)
 	}
-	report, err := r.outcome(ctx, c, ids, p.Dependents())
+	report, err := w.outcome(ctx, c, ids, p.Dependents())
 	if err != nil {
 		return report, err
 	}
@@ -248,14 +259,14 @@ func recheck(ctx context.Context, c *client.Client, ids map[string]bool) {
 
 // outcome prints the state of the primitives. It is an error if one should run and does not,
 // unless it is among the dependents of what the user has demoted.
-func (r *Runner) outcome(ctx context.Context, c *client.Client, ids, dependents map[string]bool) (*health.Report, error) {
+func (w Watch) outcome(ctx context.Context, c *client.Client, ids, dependents map[string]bool) (*health.Report, error) {
 	report, err := health.Glance(ctx, c)
 	if err != nil {
 		return nil, err
 	}
 	for _, x := range report.Resources {
 		if ids[x.ID] {
-			fmt.Fprintf(r.Env.Stdout, "%s is %s\n", x.ID, x.Summary())
+			fmt.Fprintf(w.Result, "%s is %s\n", x.ID, x.Summary())
 		}
 	}
 	var failed, causes []error
@@ -270,7 +281,7 @@ func (r *Runner) outcome(ctx context.Context, c *client.Client, ids, dependents 
 		case f.Is(finding.NoFenceDevice):
 			causes = append(causes, text)
 		case ids[f.Subject]:
-			fmt.Fprintln(r.Env.Stdout, "note:", text)
+			fmt.Fprintln(w.Result, "note:", text)
 		}
 	}
 	if len(failed) > 0 && len(causes) > 0 {
