@@ -1,3 +1,8 @@
+// The selects in which the user has chosen something.
+const touched = new WeakSet();
+document.addEventListener("input", (e) => touched.add(e.target));
+document.addEventListener("reset", (e) => e.target.querySelectorAll("select").forEach((select) => touched.delete(select)));
+
 // morph makes an element look like a newly drawn one, in place, so that the focus, the scroll
 // position, open details and all that the user has typed or chosen stay as they are.
 export function morph(old, now) {
@@ -12,22 +17,17 @@ export function morph(old, now) {
     if (value === null) old.removeAttribute(name);
     else old.setAttribute(name, value);
   }
-  const chosen = old.localName === "select" && choice(old);
+  const chosen = old.selectedOptions?.[0];
   const unused = Map.groupBy(old.childNodes, key);
   const children = [...now.childNodes].map((child) => {
     const match = unused.get(key(child))?.shift();
     return match ? morph(match, child) : child;
   });
   // A choice that is no longer offered stays: the preview says what is wrong with it.
-  arrange(old, chosen && !children.includes(chosen) ? [...children, chosen] : children);
-  if (chosen) chosen.selected = true;
+  if (chosen && touched.has(old) && !children.includes(chosen)) children.push(chosen);
+  arrange(old, children);
+  if (chosen) ((!touched.has(old) && old.querySelector("[selected]")) || chosen).selected = true;
   return old;
-}
-
-// choice returns the option that the user has chosen in place of the one that was offered first.
-function choice(select) {
-  const chosen = select.selectedOptions[0];
-  return chosen !== (select.querySelector("[selected]") ?? select.options[0]) && chosen;
 }
 
 // key tells which nodes of two drawings stand for the same thing; equal keys are matched in their order.

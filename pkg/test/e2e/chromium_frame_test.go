@@ -49,7 +49,7 @@ func (b *consoleTab) checkAddressesAndKeyboard() {
 	b.focused("#ask [name=why]")
 	b.look("preview")
 	b.press("by keyboard" + kb.Enter)
-	b.shows(".notice.good", "vip is stopped")
+	b.shows(".notice.good", "Done: Stop vip")
 	b.look("done")
 	b.expectExit("litsha21", 1, "ip -o address | grep -F "+floating.String())
 	b.expectExit("litsha22", 0, "quorate cib log -n 1", "by keyboard")
