@@ -26,8 +26,7 @@ func (b *consoleTab) focused(selector string) {
 // finished waits for the notice of a change that the cluster has carried out, and dismisses it.
 func (b *consoleTab) finished(text string) {
 	b.t.Helper()
-	b.shows(".notice.good", text)
-	b.click(".notice.good button")
+	b.act(".notice.good", fmt.Sprintf(`e.textContent.includes(%q) && e.querySelector("button").click()`, text))
 }
 
 func (b *consoleTab) hasValue(selector, value string) {
@@ -108,6 +107,7 @@ func (b *consoleTab) checkInputIsKept() {
 	b.act(move, `e.textContent.includes("litsha21") && !e.textContent.includes("litsha23")`)
 	b.click("#side [data-do=clear]")
 	b.confirm("vip")
+	b.finished("vip is running")
 	b.hides("#side [data-do=clear]")
 	b.expectExit("litsha22", 0, "quorate resource move vip litsha21 && quorate resource clear vip")
 	b.owned(floating, "litsha21")
@@ -124,6 +124,7 @@ func (b *consoleTab) checkInputIsKept() {
 	b.hides("#side")
 	b.act("body", "history.back()")
 	b.hasValue("#side [name=resource]", "spare")
+	b.click("#side .more summary")
 	b.fill("#side", "param.state", "/tmp/spare")
 	b.look("form")
 	b.click("#side .editor .main")
