@@ -65,7 +65,7 @@ figures: ## measure failover, false takeovers and idle cost beside keepalived an
 	CGO_ENABLED=0 QUORATE_LONG=1 $(GO) test -trimpath -count=1 -timeout 4h -v -run '^TestBesideKeepalived$$|^TestFalseTakeovers$$|^TestBesidePacemaker$$/idle' ./pkg/test/e2e -steady $(STEADY)
 
 .PHONY: agent-table
-agent-table: ## take real services from a node in every way of the table in docs/figures.md, and print it; needs root
+agent-table: ## take real services from a node in every way of the table in docs/dev/measurements.md, and print it; needs root
 	CGO_ENABLED=0 QUORATE_LONG=1 $(GO) test -trimpath -count=1 -timeout 40m -v -run '^TestAgentTable$$' ./pkg/test/e2e
 
 # Each test belongs to "test" or to one group of "test-all". A new package is in the group "rest".

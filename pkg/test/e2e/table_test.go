@@ -108,7 +108,7 @@ func allTrials() (trials []tableTrial) {
 
 // TestAgentTable takes real services away from a node that has no fence device, and
 // judges by their data that there were never two writers. It logs the table of
-// docs/figures.md; QUORATE_LONG=1 fills all cells.
+// docs/dev/measurements.md; QUORATE_LONG=1 fills all cells.
 func TestAgentTable(t *testing.T) {
 	if os.Getuid() != 0 || os.Getenv("QUORATE_LAB_USERNS") != "" {
 		t.Skip("SKIPPED: systemd, containers and loop devices need root")
