@@ -27,7 +27,7 @@ remove() {
 	while read -r f; do
 		if ours "$f"; then rm -f "$root/$f"; fi
 	done
-	for d in share/{doc/quorate{/examples/ansible,/examples,},quorate,ansible/roles/quorate{/defaults,/tasks,}} lib/ocf/resource.d/quorate lib64/heartbeat {lib,share}/{heartbeat,pacemaker}; do
+	for d in share/{doc/quorate{/dev,/examples/ansible,/examples,},quorate,ansible/roles/quorate{/defaults,/tasks,}} lib/ocf/resource.d/quorate lib64/heartbeat {lib,share}/{heartbeat,pacemaker}; do
 		rmdir "$root/$d" 2>/dev/null || true
 	done
 }
