@@ -226,11 +226,14 @@ function go(at, body) {
 
 addEventListener("hashchange", () => route());
 
-// refresh brings the open view up to date, at most once a second: it costs the node a computation.
+// refresh brings the open view up to date, at most once a second. It costs the node a computation,
+// so the pause after a slow answer is longer.
 async function refresh() {
   outdated = true;
   if (refreshing) return;
-  for (refreshing = true; outdated; await new Promise((next) => setTimeout(next, 1000))) {
+  refreshing = true;
+  for (let begun; outdated; await new Promise((next) => setTimeout(next, Math.min(1000 + 2 * (Date.now() - begun), 10000)))) {
+    begun = Date.now();
     outdated = false;
     const at = shown, mine = turn;
     if (at !== address()) outdated = !!source; // another view is on its way
