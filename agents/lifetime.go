@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"net"
 	"net/netip"
 	"slices"
 
@@ -40,10 +39,7 @@ func AddressKey(class, provider, typ string, params map[string]string) (netip.Ad
 // see to it that none is being stopped.
 func SetLifetimes(addrs map[netip.Addr]bool, seconds int) (found map[netip.Addr]bool, err error) {
 	found = map[netip.Addr]bool{}
-	lo := 0
-	if l, err := net.InterfaceByName("lo"); err == nil {
-		lo = l.Index
-	}
+	const lo = 1 // the loopback device has this index in every network namespace
 	for _, fam := range []int{netlink.FAMILY_V4, netlink.FAMILY_V6} {
 		type place struct {
 			ip    netip.Addr

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/ccm/agree"
+	"github.com/quorate/quorate/pkg/sys/cadence"
 )
 
 // ErrDiskFull indicates that the file system below the state directory has no
@@ -142,8 +143,6 @@ func noRoom(err error) bool {
 
 // watchSpace looks at the free space until ctx ends, or the node has.
 func (n *Node) watchSpace(ctx context.Context) {
-	tick := time.NewTicker(spaceEvery)
-	defer tick.Stop()
 	for {
 		n.mu.Lock()
 		was := n.disk
@@ -158,7 +157,7 @@ func (n *Node) watchSpace(ctx context.Context) {
 			})
 		}
 		select {
-		case <-tick.C:
+		case <-cadence.Next(spaceEvery):
 		case <-n.done:
 			return
 		case <-ctx.Done():

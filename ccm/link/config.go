@@ -97,6 +97,8 @@ type Config struct {
 	thread func()
 	// resolver, in tests, answers for names of the test.
 	resolver *net.Resolver
+	// probeInterval, in tests, makes gossip faster.
+	probeInterval time.Duration
 }
 
 // complete checks the values and fills in the defaults.

@@ -194,7 +194,7 @@ func (t *Transport) nextDeath() (first int64) {
 // nextLook is when detect is wanted next. A look comes grace before each death, so that a node
 // that was paused until just then has the time to read what came in meanwhile.
 func (t *Transport) nextLook(now, grace int64) int64 {
-	next := now + int64(min(t.cfg.Deadtime*3/4, 500*time.Millisecond))
+	next := now + int64(min(t.cfg.Deadtime*3/4, time.Second))
 	if death := t.nextDeath(); death-now > grace {
 		next = min(next, death-grace)
 	} else if death != 0 {

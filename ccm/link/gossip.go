@@ -2,6 +2,7 @@ package link
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"encoding/json"
@@ -15,6 +16,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/memberlist"
+
+	"github.com/quorate/quorate/pkg/sys/cadence"
 )
 
 // Opinion is what gossip thinks of a node.
@@ -47,7 +50,6 @@ type gossip struct {
 // How often memberlist does things. It only has to be a second opinion, not a
 // fast one, and must cost nearly nothing when nothing happens.
 const (
-	gossipInterval = time.Second
 	pushPull       = 2 * time.Minute
 	rejoinInterval = 5 * time.Second
 )
@@ -80,9 +82,9 @@ func (g *gossip) start() (err error) {
 	c.Name = t.cfg.Self
 	c.Transport = g.wire
 	c.RequireNodeNames = true
-	c.ProbeInterval = min(max(t.cfg.Deadtime/2, time.Second), 15*time.Second)
+	c.ProbeInterval = cmp.Or(t.cfg.probeInterval, min(max(t.cfg.Deadtime/2, 5*time.Second), 15*time.Second))
 	c.ProbeTimeout = min(c.ProbeInterval/2, 2500*time.Millisecond)
-	c.GossipInterval = gossipInterval
+	c.GossipInterval = c.ProbeInterval
 	c.PushPullInterval = pushPull
 	c.TCPTimeout = 5 * time.Second
 	c.SuspicionMaxTimeoutMult = 2
@@ -112,8 +114,6 @@ func (g *gossip) run(ctx context.Context) {
 	stop := context.AfterFunc(ctx, func() { g.wire.Shutdown() })
 	defer stop()
 	defer g.list.Shutdown()
-	tick := time.NewTicker(rejoinInterval)
-	defer tick.Stop()
 	for {
 		known := map[string]bool{}
 		for _, n := range g.list.Members() {
@@ -133,7 +133,7 @@ func (g *gossip) run(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick.C:
+		case <-cadence.Next(rejoinInterval):
 		case <-g.kick:
 		}
 	}

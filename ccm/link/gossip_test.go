@@ -14,7 +14,7 @@ func TestGossip(t *testing.T) {
 	var nodes []*node
 	for i := 1; i <= 3; i++ {
 		c := l.config(i)
-		c.NoGossip = false
+		c.NoGossip, c.probeInterval = false, time.Second
 		c.Meta = map[string]string{"version": fmt.Sprint("1.", i)}
 		nodes = append(nodes, l.start(c))
 	}

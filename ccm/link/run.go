@@ -16,11 +16,22 @@ func (t *Transport) run(ctx context.Context) {
 	look := time.NewTimer(0)
 	defer look.Stop()
 	lookAt, waited := ccm.Boottime(), false
+	detect := func(now int64) {
+		t.detect(now)
+		lookAt = t.nextLook(now, grace)
+		look.Reset(time.Duration(lookAt - now))
+	}
+	// A look that is due before the next heartbeat is taken with this one, which saves a wake-up.
+	urgent := func(f *received) {
+		if t.handle(f); !waited && f.at < lookAt && lookAt-f.at < int64(t.cfg.Keepalive+t.cfg.Keepalive/2) {
+			detect(f.at)
+		}
+	}
 	for {
 		// What is urgent goes before what is merely there.
 		select {
 		case f := <-t.sink.urgent:
-			t.handle(&f)
+			urgent(&f)
 			continue
 		default:
 		}
@@ -46,7 +57,7 @@ func (t *Transport) run(ctx context.Context) {
 				c()
 			}
 		case f := <-t.sink.urgent:
-			t.handle(&f)
+			urgent(&f)
 		case f := <-t.sink.data:
 			t.handle(&f)
 			for n := 0; n < 64; n++ { // acknowledge several at once
@@ -77,11 +88,10 @@ func (t *Transport) run(ctx context.Context) {
 			// A node that was late itself first hears what came in meanwhile.
 			if waited = !waited && now-lookAt >= grace/2; waited {
 				lookAt = now + grace
+				look.Reset(time.Duration(grace))
 			} else {
-				t.detect(now)
-				lookAt = t.nextLook(now, grace)
+				detect(now)
 			}
-			look.Reset(time.Duration(lookAt - now))
 		}
 		t.pump()
 	}

@@ -19,7 +19,7 @@ func TestManyNodes(t *testing.T) {
 	var nodes []*node
 	for i := 1; i <= n; i++ {
 		c := l.config(i)
-		c.NoGossip = false
+		c.NoGossip, c.probeInterval = false, time.Second
 		c.Keepalive, c.Deadtime = time.Second, 5*time.Second
 		nodes = append(nodes, l.start(c))
 	}

@@ -22,6 +22,7 @@ import (
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/internal/rawsys"
+	"github.com/quorate/quorate/pkg/sys/cadence"
 )
 
 // How often an interface is looked at, and opened again when it is missing.
@@ -321,7 +322,7 @@ func (u *udp) read(ctx context.Context, s *udpSocket, r *reader) error {
 				r.sink.drops.addMany(errKernel, u.iface, uint64(n-lost), func() string { return "was not even looked at" })
 				lost = n
 			}
-			next = now.Add(ifaceCheck)
+			next = now.Add(cadence.Until(ifaceCheck))
 			s.conn.SetReadDeadline(next)
 			if ctx.Err() != nil {
 				return nil

@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/pkg/daemon/peinput"
 	"github.com/quorate/quorate/pkg/node/controller"
 	"github.com/quorate/quorate/pkg/node/nodecore"
+	"github.com/quorate/quorate/pkg/sys/cadence"
 )
 
 // Tags of the messages between daemons: the first byte. The node core has c, e and f, and filesync has k.
@@ -145,7 +146,7 @@ func (d *Daemon) run(ctx, life context.Context) {
 		d.node.Settle()
 		d.v1.effects(ctx)
 		now := time.Now()
-		if next := now.Add(min(d.node.NextTick(), d.attrs.next(), d.v1.next())); due.IsZero() || next.Before(due) {
+		if next := now.Add(min(d.node.NextTick(), d.attrs.next(), d.v1.next(), cadence.Until(time.Second))); due.IsZero() || next.Before(due) {
 			due = next
 		}
 		tick.Reset(due.Sub(now))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health/doctor"
+	"github.com/quorate/quorate/pkg/sys/cadence"
 )
 
 const (
@@ -54,11 +55,9 @@ func (w *fileWatch) run(ctx context.Context, d *Daemon) {
 	var seen [2]syscall.Timespec
 	var read time.Time
 	var hostName string
-	tick := time.NewTicker(fileLook)
-	defer tick.Stop()
 	for {
 		select {
-		case <-tick.C:
+		case <-cadence.Next(fileLook):
 		case <-ctx.Done():
 			return
 		}

@@ -16,7 +16,7 @@ import (
 )
 
 // newNetwatch makes the watch of addresses and carriers, and hooks it into the executor.
-func newNetwatch(executor *lrm.Config, lease *guard.State, managed func(resource string) bool, apart func() bool, media []hacf.Medium, restarted bool, log *slog.Logger) *netwatch.Watch {
+func newNetwatch(executor *lrm.Config, lease *guard.Guard, managed func(resource string) bool, apart func() bool, media []hacf.Medium, restarted bool, log *slog.Logger) *netwatch.Watch {
 	before, after, set := executor.Before, executor.After, executor.SetAttribute
 	var heartbeats []string
 	for _, m := range media {
@@ -24,7 +24,7 @@ func newNetwatch(executor *lrm.Config, lease *guard.State, managed func(resource
 	}
 	w := netwatch.New(netwatch.Config{
 		Self: executor.Self, Log: log.With("component", "netwatch"), Heartbeats: heartbeats, Restarted: restarted,
-		Now: ccm.Boottime, LeaseEnd: lease.Stop, Lifetime: executor.Lifetime, Managed: managed, Apart: apart,
+		Now: ccm.Boottime, LeaseBegan: lease.LeaseBegan, LeaseEnd: lease.State.Stop, Lifetime: executor.Lifetime, Managed: managed, Apart: apart,
 		Publish:   func(value string) { set(pengine.NoCarrierAttribute, value) },
 		NoCarrier: func(resources []string) error { return agents.NoteNoCarrier(executor.RunDir, resources) },
 	})

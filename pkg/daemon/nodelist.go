@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/sys/atomicfile"
 	"github.com/quorate/quorate/pkg/sys/bounded"
+	"github.com/quorate/quorate/pkg/sys/cadence"
 )
 
 // pcs runs the commands in /usr/sbin, and takes the names of the nodes from corosync.conf alone.
@@ -30,11 +31,13 @@ func confWord(s string) bool { return s != "" && !strings.ContainsAny(s, " \t\r\
 
 // keepNodeList tells pcs the nodes, on a machine where pcs would run this program.
 func (d *Daemon) keepNodeList(ctx context.Context) {
-	tick := time.NewTicker(fileLook)
-	defer tick.Stop()
-	said := false
-	for root, news := d.current(); root != nil; {
+	for said := false; ; {
+		var news <-chan struct{}
 		if answersPcs() {
+			var root *cib.Element
+			if root, news = d.current(); root == nil {
+				return
+			}
 			err := writeNodeList(pcsNodeList, nodeList(d.info.conf.Cluster, root))
 			if err != nil && !said {
 				d.log.Warn(fmt.Sprintf("pcs may not know the nodes: %v", err))
@@ -43,8 +46,8 @@ func (d *Daemon) keepNodeList(ctx context.Context) {
 		}
 		select {
 		case <-news:
-			root, news = d.current()
-		case <-tick.C:
+			time.Sleep(200 * time.Millisecond) // the status changes in bursts, and each copy of a large document is costly
+		case <-cadence.Next(fileLook):
 		case <-ctx.Done():
 			return
 		}

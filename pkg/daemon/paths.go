@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/daemon/pathprobe"
 	"github.com/quorate/quorate/pkg/health/clientpath"
+	"github.com/quorate/quorate/pkg/sys/cadence"
 	"github.com/quorate/quorate/pkg/sys/cputime"
 )
 
@@ -82,7 +83,7 @@ func (p *pathWatch) run(ctx context.Context, d *Daemon, changed func()) {
 		if root.Get("have-quorum") == "1" || p.report.Entries != nil { // before the first join, the document has no status
 			full := !time.Now().Before(due)
 			if full {
-				due = time.Now().Add(clientpath.Interval)
+				due = time.Now().Add(cadence.Until(clientpath.Interval))
 			}
 			// Whoever is told of a change reads the document, so this node's own report must be there.
 			if rest = pathShare * p.step(d, root, full); p.world.Echo == p.published[clientpath.Attribute] && p.noteVerdicts() {

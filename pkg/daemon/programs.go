@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/lrm/complaint"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/sys/bounded"
+	"github.com/quorate/quorate/pkg/sys/cadence"
 	"github.com/quorate/quorate/pkg/sys/procfs"
 	"github.com/quorate/quorate/pkg/sys/realtime"
 )
@@ -57,8 +58,6 @@ func (w *programWatch) run(ctx context.Context, d *Daemon) {
 			d.renewDirector(ctx, h)
 		}
 	}
-	tick := time.NewTicker(programCheck)
-	defer tick.Stop()
 	for {
 		var old []client.OldProgram
 		if procfs.Link(os.Getpid(), "exe") != path { // replaced, removed or renamed
@@ -70,7 +69,7 @@ func (w *programWatch) run(ctx context.Context, d *Daemon) {
 		}
 		w.old.Store(&old)
 		select {
-		case <-tick.C:
+		case <-cadence.Next(programCheck):
 		case <-ctx.Done():
 			return
 		}

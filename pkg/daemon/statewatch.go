@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/pkg/finding"
+	"github.com/quorate/quorate/pkg/sys/cadence"
 )
 
 // stateLook is the pause between two looks at the state directory.
@@ -25,11 +26,9 @@ type stateWatch struct {
 
 // run has a goroutine of its own, because a broken disk may block it.
 func (w *stateWatch) run(ctx context.Context, dir string) {
-	tick := time.NewTicker(stateLook)
-	defer tick.Stop()
 	for {
 		select {
-		case <-tick.C:
+		case <-cadence.Next(stateLook):
 			w.fault.Store(new(unwritable(dir)))
 		case <-ctx.Done():
 			return

@@ -22,6 +22,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/sys/cadence"
 	"github.com/quorate/quorate/pkg/sys/exitcode"
 	"github.com/quorate/quorate/pkg/sys/procfs"
 )
@@ -258,7 +259,7 @@ func (s *listener) serveAt(ctx context.Context, dir string, open bool) {
 	if ln != nil {
 		go s.accept(ctx, ln)
 	}
-	for tick := time.Tick(socketCheck); ctx.Err() == nil; {
+	for ctx.Err() == nil {
 		if _, err := os.Lstat(filepath.Join(dir, client.SocketName)); err != nil || ln == nil {
 			if old, ok := ln.(*net.UnixListener); ok {
 				old.SetUnlinkOnClose(false)
@@ -276,7 +277,7 @@ func (s *listener) serveAt(ctx context.Context, dir string, open bool) {
 			failed = err != nil
 		}
 		select {
-		case <-tick:
+		case <-cadence.Next(socketCheck):
 		case <-ctx.Done():
 		}
 	}

@@ -75,7 +75,8 @@ type Guard struct {
 
 	told    *Instructions // what the file has
 	toldCut int64
-	petted  time.Time // when petFor last did
+	began   atomic.Int64 // see LeaseBegan
+	petted  time.Time    // when petFor last did
 	opts    Options
 	log     *slog.Logger
 	page    *os.File // the state's memory, for a guard that is started again
@@ -303,6 +304,9 @@ func (g *Guard) pause() bool {
 // one store to memory, and a byte in a pipe where the guard waits for it.
 func (g *Guard) SetLease(stop int64) {
 	p := g.State.p
+	if now := ccm.Boottime(); now >= p.stop.Load() {
+		g.began.Store(now)
+	}
 	p.stop.Store(stop)
 	if p.want.Load() != 0 && p.want.Swap(0) != 0 {
 		if w := g.pipe.Load(); w != nil {
@@ -320,6 +324,9 @@ func (g *Guard) SetLease(stop int64) {
 		g.petFor() // a quorum has just confirmed this node
 	}
 }
+
+// LeaseBegan returns since when the lease has had no gap, or 0 if it was inherited without one.
+func (g *Guard) LeaseBegan() int64 { return g.began.Load() }
 
 // Missing says why this node has no guard at the moment, or "".
 func (g *Guard) Missing() string {

@@ -103,39 +103,29 @@ func (w *Watch) forget(ip netip.Addr) {
 	delete(w.held, ip)
 }
 
-// followLease forgets the saved addresses if the lease may have lapsed since the last
-// call, and returns what is left of it. The lock is held.
-func (w *Watch) followLease() time.Duration {
-	end := w.cfg.LeaseEnd() // before the clock: it was granted no later than now
-	now := w.cfg.Now()
-	if now >= min(w.leaseEnd, end) {
-		for _, h := range w.held {
-			h.saved = nil
-		}
-	}
-	w.leaseEnd = end
-	return time.Duration(end - now)
+// leased reports whether the lease under which the addresses were saved still holds.
+func (w *Watch) leased() bool {
+	return w.cfg.Now() < w.cfg.LeaseEnd() && w.cfg.LeaseBegan() == w.leaseBegan
 }
 
-// nextLeaseCheck returns when followLease must run again to see the lease unbroken; 0 is never.
-func (w *Watch) nextLeaseCheck() time.Duration {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	switch left := w.followLease(); {
-	case len(w.held) == 0:
-		return 0
-	case left <= 0:
-		return retry
-	default:
-		return max(left/2, settle)
+// followLease forgets the saved addresses if the lease has lapsed since the last call, and
+// reports whether there is a lease now. The lock is held.
+func (w *Watch) followLease() bool {
+	if w.leased() {
+		return true
 	}
+	for _, h := range w.held {
+		h.saved = nil
+	}
+	w.leaseBegan = w.cfg.LeaseBegan()
+	return w.leased()
 }
 
 // unsaved reports whether a watched address has yet to be seen under the current lease.
 func (w *Watch) unsaved() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.followLease() <= 0 {
+	if !w.followLease() {
 		return false
 	}
 	for _, h := range w.held {
@@ -155,7 +145,7 @@ func (w *Watch) watches(h *held) bool {
 func (w *Watch) restore() (present, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	leased := w.followLease() > 0
+	leased := w.followLease()
 	all, err := agents.SaveAddresses()
 	if err != nil || !leased {
 		return all, err
@@ -185,7 +175,7 @@ func (w *Watch) restore() (present, error) {
 // lifetime asks at once, because Config.Lifetime may take locks of its own. The lock is held.
 func (w *Watch) lifetime() func() (int, bool) {
 	seconds, may := w.cfg.Lifetime()
-	return func() (int, bool) { return seconds, may && w.cfg.Now() < min(w.leaseEnd, w.cfg.LeaseEnd()) }
+	return func() (int, bool) { return seconds, may && w.leased() }
 }
 
 func (w *Watch) restoreOne(ip netip.Addr, h *held) {

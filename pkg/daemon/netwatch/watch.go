@@ -17,6 +17,7 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pkg/sys/cadence"
 )
 
 // settle is the pause between an event and the scan. It merges bursts, lets "ip addr flush"
@@ -31,8 +32,8 @@ type Config struct {
 	// Self is the name of this node.
 	Self string
 	Log  *slog.Logger
-	// Now is the clock of the lease in nanoseconds, LeaseEnd when the lease ends.
-	Now, LeaseEnd func() int64
+	// Now is the clock of the lease in nanoseconds, LeaseBegan since when the lease has had no gap, and LeaseEnd when it ends.
+	Now, LeaseBegan, LeaseEnd func() int64
 	// Lifetime is that of an address added now; see [agents.Env].
 	Lifetime func() (seconds int, may bool)
 	// Managed reports whether the cluster may act on a resource on this node.
@@ -68,8 +69,8 @@ type Watch struct {
 	held map[netip.Addr]*held
 	// busy are the addresses that an agent is starting or stopping, by resource.
 	busy map[string]netip.Addr
-	// leaseEnd is the time up to which the lease is known to be unbroken.
-	leaseEnd int64
+	// leaseBegan identifies the lease under which the addresses were saved.
+	leaseBegan int64
 
 	// stopsMu is not mu, because other resources than addresses must not wait for a scan.
 	stopsMu sync.Mutex
@@ -99,7 +100,7 @@ func (w *Watch) poke() {
 // Run watches until ctx ends.
 func (w *Watch) Run(ctx context.Context) {
 	go w.listen(ctx)
-	var scanDue, leaseDue <-chan time.Time
+	var scanDue <-chan time.Time
 	for {
 		scan := true
 		select {
@@ -108,13 +109,12 @@ func (w *Watch) Run(ctx context.Context) {
 		case <-w.wake:
 			time.Sleep(settle)
 		case <-scanDue:
-		case <-leaseDue:
+		case <-cadence.Next(retry):
 			scan = w.unsaved()
 		}
 		if scan {
 			scanDue = after(w.scan())
 		}
-		leaseDue = after(w.nextLeaseCheck())
 	}
 }
 

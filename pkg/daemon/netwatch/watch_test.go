@@ -41,10 +41,10 @@ func TestCarrierIsDebounced(t *testing.T) {
 // rig is a watch that holds one address, in a network namespace of the test's thread.
 type rig struct {
 	*Watch
-	t             *testing.T
-	now, leaseEnd int64
-	unmanaged     bool
-	nic           netlink.Link
+	t                         *testing.T
+	now, leaseBegan, leaseEnd int64
+	unmanaged                 bool
+	nic                       netlink.Link
 }
 
 var vip = netip.MustParseAddr("192.0.2.9")
@@ -92,7 +92,7 @@ func newRig(t *testing.T) *rig {
 		t.Skipf("SKIPPED: no network namespace: %v", err)
 	}
 	r := &rig{t: t, leaseEnd: 10}
-	r.Watch = New(Config{Log: slog.New(slog.DiscardHandler), Now: func() int64 { return r.now }, LeaseEnd: func() int64 { return r.leaseEnd },
+	r.Watch = New(Config{Log: slog.New(slog.DiscardHandler), Now: func() int64 { return r.now }, LeaseBegan: func() int64 { return r.leaseBegan }, LeaseEnd: func() int64 { return r.leaseEnd },
 		Lifetime: func() (int, bool) { return 0, true }, Managed: func(string) bool { return !r.unmanaged }, Publish: func(string) {}})
 	primitive := cib.New("primitive", "id", "vip", "class", "ocf", "provider", "heartbeat", "type", "IPaddr2").WithChild(
 		cib.New("instance_attributes", "id", "p").WithChild(cib.New("nvpair", "id", "ip", "name", "ip", "value", vip.String())))
@@ -145,9 +145,9 @@ func TestRestoresOnlyWhatThisNodeStillOwns(t *testing.T) {
 		events   func(*rig)
 	}{
 		{"deleted", true, (*rig).delete},
-		{"lease renewed in time", true, func(r *rig) { r.now, r.leaseEnd = 5, 20; r.nextLeaseCheck(); r.now = 15; r.delete() }},
+		{"lease renewed in time", true, func(r *rig) { r.now, r.leaseEnd = 5, 20; r.now = 15; r.delete() }},
 		{"interface recreated", true, func(r *rig) { r.must(netlink.LinkDel(r.nic)); r.scan(); r.addInterface() }},
-		{"seen again under a new lease", true, func(r *rig) { r.now, r.leaseEnd = 15, 25; r.scan(); r.delete() }},
+		{"seen again under a new lease", true, func(r *rig) { r.now, r.leaseBegan, r.leaseEnd = 15, 15, 25; r.scan(); r.delete() }},
 		{"made a port", false, func(r *rig) { r.delete(); r.makePort() }},
 		{"made a port after the restore", false, func(r *rig) { r.delete(); r.scan(); r.makePort() }},
 		{"made a port, and never deleted", true, (*rig).makePort},
@@ -162,7 +162,7 @@ func TestRestoresOnlyWhatThisNodeStillOwns(t *testing.T) {
 			r.delete()
 		}},
 		{"lease over", false, func(r *rig) { r.now = 10; r.delete() }},
-		{"lease lapsed and came back", false, func(r *rig) { r.delete(); r.now, r.leaseEnd = 15, 25 }},
+		{"lease lapsed and came back", false, func(r *rig) { r.delete(); r.now, r.leaseBegan, r.leaseEnd = 15, 15, 25 }},
 		{"withdrawn by the cluster", false, func(r *rig) { r.must(agents.RemoveAddress(vip)) }},
 		{"stop under way", false, func(r *rig) { r.Before(operation("vip", "stop")); r.delete() }},
 		{"stop under its former name", false, func(r *rig) {

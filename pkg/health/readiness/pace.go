@@ -17,11 +17,10 @@ const (
 
 // Rest returns the pause after a round that cost so much processor time, its children included.
 func Rest(cost time.Duration, resources int) time.Duration {
-	rest := max(30*time.Second, cost*restFactor)
 	if resources <= smallCluster {
-		return min(rest, time.Minute)
+		return time.Minute
 	}
-	return rest
+	return max(30*time.Second, cost*restFactor)
 }
 
 // Recheck returns the pause after a round that found a fault, so that its repair is seen soon.
