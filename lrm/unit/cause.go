@@ -41,11 +41,12 @@ func (b *bus) whyDown(ctx context.Context, op *lrmcore.Op, unit, what string) st
 	ctx, cancel := context.WithTimeout(ctx, min(journalTime, op.Timeout/8))
 	defer cancel()
 	service, _ := b.service(ctx, unit, "Result", "ExecMainStatus") // the failure counts without its details
-	if how := howEnded(service); how != "" {
-		what += ": " + how
-	}
+	how := howEnded(service)
 	if said := b.lastWords(ctx, op, unit); said != "" {
-		return fmt.Sprintf("%s (%s %s)", said, unit, what)
+		return fmt.Sprintf("%s (%s: %s)", said, unit, cmp.Or(how, what))
+	}
+	if how != "" {
+		return fmt.Sprintf("%s; see journalctl -u %s", how, unit)
 	}
 	return fmt.Sprintf("%s %s; see journalctl -u %[1]s", unit, what)
 }

@@ -176,7 +176,7 @@ func (l *lane) remember(m Message) {
 	}
 	l.open = nil
 	for _, f := range m.Findings {
-		f.Text, f.Remedy = line(f.Text, subjectWidth), ""
+		f.Text, f.Remedy, f.Operations = line(f.Text, subjectWidth), "", nil
 		l.open = append(l.open, f)
 	}
 }

@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"html/template"
-	"strings"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/health"
@@ -33,15 +33,20 @@ const (
 type feed struct {
 	dial func() (*client.Client, error)
 	// ticket is that of the reader who was verified last.
-	ticket atomic.Pointer[string]
-	tmpl   *template.Template
-	page   atomic.Pointer[page]
-	// members are the statuses of the other nodes.
-	members atomic.Pointer[[]*client.Status]
+	ticket  atomic.Pointer[string]
+	tmpl    *template.Template
+	page    atomic.Pointer[page]
+	members atomic.Pointer[members]
 	losses  loss.Cache
 	// watchers and stop belong to feeds.
 	watchers int
 	stop     context.CancelFunc
+}
+
+// members are the statuses of the other nodes, and for how long those that are missing have been waited for.
+type members struct {
+	statuses []*client.Status
+	waited   time.Duration
 }
 
 // sight is what one of the two connections of a feed has seen.
@@ -76,10 +81,10 @@ func (f *feed) run(ctx context.Context) {
 			<-tick.C
 		}
 	})
-	f.members.Store(new([]*client.Status))
+	f.members.Store(new(members))
 	go f.followMembers(ctx)
 	var now sight
-	drawn, told := time.Time{}, ""
+	drawn, told := time.Time{}, uint64(0)
 	lost := map[bool]string{} // why there is no document, no status
 	for {
 		var s sight
@@ -101,8 +106,9 @@ func (f *feed) run(ctx context.Context) {
 			now.root, lost[true], draw = s.root, "", true
 		default:
 			now.status, lost[false] = s.status, ""
-			if word := beyond(append([]*client.Status{s.status}, *f.members.Load()...)); word != told {
-				told, draw = word, true
+			// How long a node has been silent is in its finding, but no part of the key.
+			if key := f.input(now).Key(); key != told || slices.ContainsFunc(s.status.Peers, func(p ccm.PeerStatus) bool { return p.Late }) {
+				told, draw = key, true
 			}
 		}
 		if p.trouble = cmp.Or(lost[true], lost[false]); p.trouble == "" && now.root != nil && now.status != nil {
@@ -125,37 +131,32 @@ func (f *feed) run(ctx context.Context) {
 }
 
 func (f *feed) followMembers(ctx context.Context) {
-	for ; ctx.Err() == nil; rest(ctx, membersEvery) {
+	for since := time.Now(); ctx.Err() == nil; rest(ctx, membersEvery) {
 		if c, err := f.dial(); err == nil { // the other connections report a daemon that is down
-			f.members.Store(new(health.FetchMembers(ctx, c)))
+			asked := time.Now()
+			if f.members.Load().waited < time.Second { // all have answered the last time
+				since = asked
+			}
+			statuses := health.FetchMembers(ctx, c)
+			if time.Since(asked) < time.Second {
+				since = asked
+			}
+			f.members.Store(&members{statuses, time.Since(since)})
 			c.Close()
 		}
 	}
 }
 
-// beyond is what of the statuses is shown.
-func beyond(statuses []*client.Status) string {
-	var b strings.Builder
-	for _, st := range statuses {
-		fmt.Fprint(&b, st.View.DC, st.View.Quorum, st.View.Reason, st.Problems, health.Network(st), health.Countdown(st, time.Now()), len(st.Fencing))
-		if o := st.Observed; o != nil && o.Readiness != nil {
-			fmt.Fprint(&b, o.Readiness.At.IsZero(), o.Readiness.Obstacles, o.Readiness.Unchecked, o.Readiness.Setups, o.Readiness.Network)
-		}
-		if o := st.Observed; o != nil {
-			fmt.Fprint(&b, o.Files)
-		}
-		for _, p := range st.Peers {
-			fmt.Fprint(&b, p.Name, p.Type, p.Status, p.HeardBy)
-			for _, l := range p.Links {
-				fmt.Fprint(&b, l.Up)
-			}
-		}
-	}
-	return b.String()
+// input is what the verdict rests on, as in quorate status.
+func (f *feed) input(now sight) health.Input {
+	m := f.members.Load()
+	in := health.Input{Root: now.root, Local: now.status, Members: m.statuses, Now: time.Now(), Analyze: f.losses.Analyze}
+	in.Silent = in.Unanswered(m.waited)
+	return in
 }
 
 func (f *feed) draw(p *page, now sight) (*page, error) {
-	pic, err := drawWith(health.Input{Root: now.root, Local: now.status, Members: *f.members.Load(), Now: time.Now(), Analyze: f.losses.Analyze})
+	pic, err := drawWith(f.input(now))
 	if err != nil {
 		return nil, err
 	}

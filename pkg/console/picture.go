@@ -43,6 +43,7 @@ type Picture struct {
 	Resources []Resource
 
 	health *health.Report
+	root   *cib.Element
 }
 
 // Node is a node or an arbiter.
@@ -109,7 +110,7 @@ func drawWith(in health.Input) (*Picture, error) {
 		return nil, err
 	}
 	p := &Picture{Name: res.Option("cluster-name"), Quorum: Idle, Reason: "whether there is quorum is not known", Version: cib.VersionOf(root).Configuration(),
-		Changed: changed(root), Maintenance: res.Maintenance()}
+		Changed: changed(root), Maintenance: res.Maintenance(), root: root}
 	if st != nil {
 		p.Node, p.DC, p.Reason, p.Quorum = st.Node, st.View.DC, st.View.Reason, Bad
 		if st.View.Quorum {
@@ -121,8 +122,12 @@ func drawWith(in health.Input) (*Picture, error) {
 		return nil, err
 	}
 	notes := map[string][]Note{}
-	for _, f := range health.FailedActions(res, func(_, _ string) bool { return true }) {
-		notes[f.Resource] = append(notes[f.Resource], Note{Sentence: f.Sentence(res.Now.Location(), false)})
+	for id, failures := range health.Failures(res) {
+		for _, f := range failures {
+			if !f.Unusable { // the findings tell if that matters
+				notes[id] = append(notes[id], Note{f.Brief() + ",", f.At})
+			}
+		}
 	}
 	for _, n := range res.Nodes() {
 		if n.Kind() != "ping" {
@@ -226,7 +231,7 @@ func drawResource(r pengine.Resource, nodes []pengine.Node, notes map[string][]N
 	}
 	out.Agent = r.Type()
 	out.State, out.Tone = state(r, out.Owners)
-	out.Notes = notes[r.Name()]
+	out.Notes = slices.Clone(notes[r.XMLID()])
 	if r.Instance() > 0 && !r.Unique() { // of anonymous instances the first tells for all
 		out.Notes = nil
 		return out
@@ -236,7 +241,7 @@ func drawResource(r pengine.Resource, nodes []pengine.Node, notes map[string][]N
 		switch {
 		case !ok:
 		case x.At.IsZero():
-			out.Notes = append(out.Notes, Note{Sentence: fmt.Sprintf("is not tried again on %s after %s: clean it up once the cause is fixed", n.Name(), x.Failures())})
+			out.Notes = append(out.Notes, Note{Sentence: fmt.Sprintf("is not tried again on %s after %s: retry it once the cause is fixed", n.Name(), x.Failures())})
 		case x.Banned:
 			out.Notes = append(out.Notes, Note{fmt.Sprintf("is tried again on %s after %s:", n.Name(), x.Failures()), x.At})
 		default:
@@ -263,7 +268,7 @@ func state(r pengine.Resource, owners []Owner) (string, Tone) {
 	x := r.XML()
 	switch {
 	case x.Get("blocked") == "true":
-		return "blocked: the cluster does not touch it until it is cleaned up", Bad
+		return "blocked: the cluster does not touch it until you retry it", Bad
 	case slices.ContainsFunc(r.Running(), func(n pengine.Node) bool { return !n.Online() || n.Unclean() }):
 		return "its node is lost: whether it runs is not known", Bad
 	case len(owners) > 1:

@@ -64,7 +64,7 @@ func TestDraw(t *testing.T) {
 	if len(ip.Owners) != 1 || ip.Owners[0].Node != "a" || ip.State != "runs" {
 		t.Errorf("the owner: %+v", ip)
 	}
-	if len(mail.Notes) != 2 || !strings.Contains(mail.Notes[0].Sentence, "mail start on a returned 'error' (no <disk>)") || !mail.Notes[1].At.Equal(time.Unix(1700000060, 0)) {
+	if len(mail.Notes) != 2 || !strings.Contains(mail.Notes[0].Sentence, "no <disk> — start on a") || !mail.Notes[1].At.Equal(time.Unix(1700000060, 0)) {
 		t.Errorf("what failed: %+v", mail)
 	}
 	if old.State != "stopped as configured" || old.Tone != Idle || all.State != "1 active" || len(all.Members) != 0 {

@@ -53,7 +53,11 @@ func propose(ctx context.Context, q *question) (*proposal, error) {
 	if err != nil {
 		return nil, err
 	}
-	p.Partial = cib.ACLEnabled(wanted.Live) && !cib.Account{Name: q.visitor.User}.Unlimited()
+	status, err := q.daemon.Status(ctx) // the document does not tell what is missing from it
+	if err != nil {
+		return nil, err
+	}
+	p.Partial = status.Partial
 	p.Proposal, err = edit.Propose(ctx, wanted, q.catalog(), p.Partial)
 	return p, err
 }
@@ -69,7 +73,7 @@ func preview(ctx context.Context, q *question) (*proposal, error) {
 		return nil, err
 	}
 	if report != nil {
-		p.Notes = append(p.Notes, report.Unchecked...)
+		p.Warnings = append(p.Warnings, report.Unchecked...)
 	}
 	if p.Plan != nil {
 		if err := q.compute(ctx); err != nil {

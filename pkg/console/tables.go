@@ -50,7 +50,11 @@ type operation struct {
 
 // operations has those that are not an [edit.Action].
 var operations = map[string]operation{
-	"take-back": {change: takeBack},
+	"take-back":       {change: takeBack},
+	"confirm-off":     {change: confirmationChange, preview: "confirm-off", perform: confirmOff},
+	"disable-fencing": {change: switchFencing("Turn fencing off", false), preview: "without-fencing"},
+	"enable-fencing":  {change: switchFencing("Turn fencing on", true)},
+	"test-fence":      {change: fenceTestChange, perform: testFence},
 }
 
 func operationOf(q *question) operation {

@@ -15,6 +15,11 @@ func (p *Picture) addHealth(partial bool) {
 			n.State, n.Tone = "unknown", Idle
 		case j >= 0 && p.health.Nodes[j].State == health.Offline && n.Tone != Bad:
 			n.State, n.Tone = "offline", Bad
+		case j >= 0 && p.health.Nodes[j].Late:
+			n.State, n.Tone = "not answering", Bad
+			for k := range n.Runs {
+				n.Runs[k].Tone = Bad
+			}
 		}
 	}
 	judged := map[string]health.Resource{}
@@ -33,6 +38,8 @@ func (p *Picture) addHealth(partial bool) {
 				r.Address = x.Address
 			}
 			switch idle := len(r.Owners) == 0 && len(r.Notes) == 0; {
+			case r.Kind == "primitive" && r.Tone == Good && len(r.Owners) == 1 && slices.Contains(x.Unreleased, r.Owners[0].Node):
+				r.State, r.Tone = "its node does not answer: whether it runs is not known", Bad
 			case idle && partial && x.State == health.Unknown:
 				r.State, r.Tone = "unknown", Idle
 			case idle && x.State == health.Pending:
@@ -43,6 +50,9 @@ func (p *Picture) addHealth(partial bool) {
 				r.Failover, r.NoFailover = failover, x.Failover.Fails()
 			}
 			add(r.Members, failover)
+			if r.Tone == Good && slices.ContainsFunc(r.Members, func(m Resource) bool { return m.Tone == Bad }) {
+				r.State, r.Tone = "in trouble", Bad
+			}
 			if r.Tone == Bad && r.Kind == "group" && len(r.Owners) > 0 && !slices.ContainsFunc(r.Members, func(m Resource) bool { return m.Tone == Bad }) {
 				r.State, r.Tone = "starting", Busy
 				if partial {

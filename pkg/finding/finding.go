@@ -48,6 +48,8 @@ type Finding struct {
 	// Text and Remedy are for people. Remedy is empty if Text includes it.
 	Text   string `json:"text"`
 	Remedy string `json:"remedy,omitempty"`
+	// Operations carry out the remedy, where a request to the cluster can.
+	Operations []Operation `json:"operations,omitempty"`
 	// FromCheck tells that the readiness checks have found it, so that it may quote a service's files.
 	FromCheck bool `json:"from_check,omitempty"`
 	// Planned tells that an administrator's own work has reduced the redundancy, so nobody is alerted.

@@ -21,6 +21,8 @@ type Kind struct {
 	// object name those that also go into these fields of the finding.
 	args, subject, object string
 	text, remedy          string
+	// does carries the remedy out. A variant with a remedy of its own does not inherit it.
+	does does
 	// traits and summary hold for every finding and obstacle with this cause. The summary stands
 	// in for a text that is hidden; see [Finding.WithoutQuotes].
 	traits  trait
@@ -71,6 +73,9 @@ func (k *Kind) variant(v Kind) *Kind {
 	if v.level == "" {
 		v.level, v.mild = k.level, cmp.Or(v.mild, k.mild)
 	}
+	if v.remedy == "" && v.does == nil {
+		v.does = k.does
+	}
 	if v.remedy = cmp.Or(v.remedy, k.remedy); v.remedy == inText {
 		v.remedy = ""
 	}
@@ -89,7 +94,7 @@ func (k *Kind) New(args ...string) Finding {
 		return ""
 	}
 	return Finding{Level: k.level, Code: k.code, Cause: k.cause, Subject: value(k.subject), Object: value(k.object),
-		Text: os.Expand(k.text, value), Remedy: os.Expand(k.remedy, value)}
+		Text: os.Expand(k.text, value), Remedy: os.Expand(k.remedy, value), Operations: k.does.with(value)}
 }
 
 // Because returns the kind with a cause: the variant that is declared for it, if there is one.

@@ -39,6 +39,7 @@ func (r Readiness) WithoutQuotes() *Readiness {
 // WithoutQuotes does the same for a Problem that the readiness checks have found, and leaves any other alone.
 func (f Finding) WithoutQuotes() Finding {
 	if f.FromCheck && !f.Cause.has(public) {
+		f.Operations = nil
 		f.Text, f.Remedy, f.Found = f.Object+" on "+f.Subject+": "+Obstacle{Cause: f.Cause}.withoutQuotes().Text, "", ""
 	}
 	return f

@@ -17,18 +17,18 @@ var (
 		args: "node silence resources", text: "$node, which serves $resources, has sent no heartbeat for $silence: it has crashed, hangs or is cut off"})
 
 	Standby = nodes.declare(Kind{code: "standby", level: Warning, meaning: "a node is in standby; degraded if a failure has put it there",
-		args: "node", subject: "node", text: "$node is in standby and takes over nothing", remedy: "quorate node online $node"})
-	StandbyOnFail = Standby.variant(Kind{level: Degraded, remedy: "quorate resource retry --all $node"})
+		args: "node", subject: "node", text: "$node is in standby and takes over nothing", remedy: "quorate node online $node", does: does{{Do: Online, Node: "$node"}}})
+	StandbyOnFail = Standby.variant(Kind{level: Degraded, remedy: "quorate resource retry --all $node", does: does{{Do: RetryNode, Node: "$node"}}})
 	Maintenance   = nodes.declare(Kind{code: "maintenance", level: Degraded, meaning: "a node or the cluster is in maintenance",
-		args: "node", subject: "node", text: "$node is in maintenance: its resources are not monitored or recovered", remedy: "quorate node online $node"})
-	ClusterMaintenance = Maintenance.variant(Kind{text: "the cluster is in maintenance mode: nothing is monitored or recovered", remedy: "quorate maintenance off"})
+		args: "node", subject: "node", text: "$node is in maintenance: its resources are not monitored or recovered", remedy: "quorate node online $node", does: does{{Do: Online, Node: "$node"}}})
+	ClusterMaintenance = Maintenance.variant(Kind{text: "the cluster is in maintenance mode: nothing is monitored or recovered", remedy: "quorate maintenance off", does: does{{Do: EndMaintenance}}})
 
 	UnsafePair = nodes.declare(Kind{code: "unsafe-pair", level: Warning, meaning: "nothing decides between two partitions, so a service may run twice",
 		text:   "two nodes with neither arbiter nor fencing: neither can tell a dead peer from a failed link, so both may run the resources",
-		remedy: "add an arbiter (quorate arbiter --help) or a fence device (quorate fence add)"})
+		remedy: "add an arbiter (quorate arbiter --help) or a fence device (quorate fence add)", does: does{{Do: AddFenceDevice}}})
 	QuorumIgnored = nodes.declare(Kind{code: "quorum-ignored", level: Warning, meaning: "`no-quorum-policy=ignore` with over two nodes",
 		text:   "no-quorum-policy=ignore: a node that is cut off keeps its resources, so after a crash no takeover happens until the node is fenced or confirmed to be off",
-		remedy: "quorate option set no-quorum-policy=stop; for addresses that guard no data: quorate resource set NAME --without-quorum serve"})
+		remedy: "quorate option set no-quorum-policy=stop; for addresses that guard no data: quorate resource set NAME --without-quorum serve", does: does{{Do: SetOption, Name: "no-quorum-policy", Value: "stop"}}})
 
 	NoQuorum = nodes.declare(Kind{code: "no-quorum", level: Down, mild: Degraded, meaning: "degraded on an arbiter, or if everything is [served without quorum](without-quorum.md)",
 		args: "node why", subject: "node", text: "$node has no quorum: $why", remedy: "start or reconnect the missing nodes; if they are gone for good, see quorate recover --help"})

@@ -19,5 +19,5 @@ var (
 	PathHangs = noPath.variant(Kind{cause: "server-stopped", level: Down, meaning: "the process that listens there is stopped by a signal, or frozen",
 		args: "resource node address ports why fix", text: "$resource on $node gives no answer at $address port $ports: $why", remedy: "$fix"})
 	PathLeft = noPath.variant(Kind{cause: "moved-away", level: Warning, meaning: "an address has left a node for that reason, and no probe can show a repair",
-		args: "resource node fault", object: "node", text: "$resource avoids $node, because $fault there", remedy: "remove the cause, then run: " + forget})
+		args: "resource node fault", object: "node", text: "$resource avoids $node, because $fault there", remedy: "remove the cause, then run: " + forget, does: retries})
 )

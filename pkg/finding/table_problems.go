@@ -26,9 +26,12 @@ var (
 var (
 	ForeignHaCf = HaCfDiffers.variant(Kind{args: "node", object: "node",
 		text: "ha.cf of $node differs from the one here in more than its own links: make the files equal and restart the node whose file is wrong"})
+	AwaitsConfirmation = Unreleased.variant(Kind{args: "node text", object: "node", text: "$text", does: does{{Do: ConfirmOff, Node: "$node"}}})
+	ShortDeadline      = Deadlines.variant(Kind{args: "node text resource timeout", object: "node", text: "$text",
+		does: does{{Do: SetMeta, Resource: "$resource", Name: "release-timeout", Value: "$timeout"}}})
 	StartsWait   = Deadlines.variant(Kind{args: "node", object: "node", text: "starts on $node wait: its deadlines cannot be written to the disks of a quorum"})
 	FencingWaits = Problem.variant(Kind{cause: "fencing-waits", meaning: "fencing has not succeeded yet",
-		args: "node action why", object: "node", text: "fencing of $node ($action) waits: $why", remedy: "quorate why $node shows what can fence it"})
+		args: "node action why", object: "node", text: "fencing of $node ($action) waits: $why", remedy: "quorate why $node shows what can fence it", does: does{{Do: ConfirmOff, Node: "$node"}}})
 	Exclusion = Problem.variant(Kind{cause: "exclusion", meaning: "a condition for [exclusion](exclusion.md) is missing; `status` has a line for it instead",
 		args: "node state", object: "node", text: "exclusion $state"})
 	WithoutQuorum = Problem.variant(Kind{cause: "without-quorum", meaning: "who [serves an address](without-quorum.md) without quorum; `status` says it with `no-quorum`",

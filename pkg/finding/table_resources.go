@@ -8,21 +8,31 @@ const (
 	unwatched   = " monitor: if it fails, nothing notices and nothing takes over"
 )
 
+var retries = does{{Do: Retry, Resource: "$resource"}}
+
+// NeedsTime adds a longer timeout to the remedy for an operation that has timed out.
+func (f Finding) NeedsTime(operation, timeout string) Finding {
+	o := Operation{Do: SetOp, Resource: f.Subject, Name: operation + ".timeout", Value: timeout}
+	f.Remedy += "; if it only needs more time, first: quorate resource set " + o.Resource + " --op " + o.Name + "=" + o.Value
+	f.Operations = append([]Operation{o}, f.Operations...)
+	return f
+}
+
 // What is wrong with a resource.
 var (
 	ResourceDown = resources.declare(Kind{code: "resource-down", level: Down, mild: Degraded, meaning: "the agent failed, or no node is allowed; degraded for a fence device, a check or a director, or if an unmanaged or disabled resource is in an unknown state",
-		args: "resource state", subject: "resource", text: "$resource is $state", remedy: retry})
-	OrphanDown      = ResourceDown.variant(Kind{remedy: retryOrphan})
+		args: "resource state", subject: "resource", text: "$resource is $state", remedy: retry, does: retries})
+	OrphanDown      = ResourceDown.variant(Kind{remedy: retryOrphan, does: retries})
 	ResourceNowhere = ResourceDown.variant(Kind{remedy: "quorate why $resource"})
 	StopBlocked     = ResourceDown.variant(Kind{args: "resource node ordering first quoted",
 		text: "$resource cannot leave $node: the ordering $ordering waits for a demotion of $first, which is not promoted there", remedy: `cibadmin --modify --xml-text '<rsc_order id=$quoted kind="Optional"/>'`})
 
 	ResourceFailed = resources.declare(Kind{code: "resource-failed", level: Degraded, mild: Warning, meaning: "an operation has failed; a warning after 10 minutes, unless it keeps the resource off the node",
-		args: "resource failure", subject: "resource", text: "$failure", remedy: retry})
-	OrphanFailed     = ResourceFailed.variant(Kind{remedy: retryOrphan})
-	FailureTolerated = ResourceFailed.variant(Kind{remedy: "it is not restarted for that; when the condition has ended, clear this with: quorate resource retry $resource"})
+		args: "resource failure", subject: "resource", text: "$failure", remedy: retry, does: retries})
+	OrphanFailed     = ResourceFailed.variant(Kind{remedy: retryOrphan, does: retries})
+	FailureTolerated = ResourceFailed.variant(Kind{remedy: "it is not restarted for that; when the condition has ended, clear this with: quorate resource retry $resource", does: retries})
 	ResourceBarred   = ResourceFailed.variant(Kind{args: "resource node failure", text: "$resource cannot run on $node: $failure"})
-	OrphanBarred     = ResourceBarred.variant(Kind{remedy: retryOrphan})
+	OrphanBarred     = ResourceBarred.variant(Kind{remedy: retryOrphan, does: retries})
 
 	ResourcePending = resources.declare(Kind{code: "resource-pending", level: Down, mild: Warning, meaning: "it starts, stops, moves or changes its role; down if clients wait for that after a failure or the loss of a node",
 		args: "resource state", subject: "resource", text: "$resource is $state", remedy: "wait; quorate events --follow shows the outcome"})
@@ -46,16 +56,16 @@ var (
 		text: "$directory is managed by the cluster but also in /etc/fstab on $node: after a reboot it would be mounted twice", remedy: "remove the line, or add the option noauto"})
 
 	Unmanaged = resources.declare(Kind{code: "unmanaged", level: Warning, meaning: "a resource is not recovered", args: "resource holder", subject: "resource",
-		text: "$resource is unmanaged: it is not recovered if it fails", remedy: "quorate resource maintenance $holder off"})
+		text: "$resource is unmanaged: it is not recovered if it fails", remedy: "quorate resource maintenance $holder off", does: does{{Do: EndMaintenance, Resource: "$holder"}}})
 	NoMonitor = resources.declare(Kind{code: "no-monitor", level: Warning, meaning: "an active resource, or its promoted role, has no monitor; fence devices and haresources mode are exempt",
-		args: "resource", subject: "resource", text: "$resource has no" + unwatched, remedy: "quorate resource set $resource --op monitor.interval=10s"})
-	MonitorDisabled   = NoMonitor.variant(Kind{args: "resource", text: "$resource has a disabled" + unwatched, remedy: "quorate resource set $resource --op monitor.enabled=true"})
+		args: "resource", subject: "resource", text: "$resource has no" + unwatched, remedy: "quorate resource set $resource --op monitor.interval=10s", does: does{{Do: SetOp, Resource: "$resource", Name: "monitor.interval", Value: "10s"}}})
+	MonitorDisabled   = NoMonitor.variant(Kind{args: "resource", text: "$resource has a disabled" + unwatched, remedy: "quorate resource set $resource --op monitor.enabled=true", does: does{{Do: SetOp, Resource: "$resource", Name: "monitor.enabled", Value: "true"}}})
 	NoPromotedMonitor = NoMonitor.variant(Kind{args: "resource",
 		text: "$resource has no monitor for the role Promoted: if that instance fails, no other is promoted", remedy: "add a monitor with role=Promoted and an interval of its own"})
 	MoreUnmonitored = NoMonitor.variant(Kind{args: "count", text: "and $count more without a monitor", remedy: "add the monitors above, and the next are named"})
 
 	ForgottenBan = resources.declare(Kind{code: "forgotten-ban", level: Warning, meaning: "a ban without an end", args: "resource node constraint", subject: "resource",
-		text: "$resource is banned from $node without an end ($constraint), even if no other node is left", remedy: "quorate resource clear $resource"})
+		text: "$resource is banned from $node without an end ($constraint), even if no other node is left", remedy: "quorate resource clear $resource", does: does{{Do: ClearMoves, Resource: "$resource"}}})
 	ForgottenMove = ForgottenBan.variant(Kind{code: "forgotten-move", meaning: "a move without an end", args: "resource node constraint",
 		text: "$resource is pinned to $node by a move ($constraint), and goes back whenever $node returns"})
 

@@ -2,7 +2,9 @@ package finding
 
 import (
 	"cmp"
+	"fmt"
 	"os"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -12,14 +14,16 @@ import (
 
 func TestNew(t *testing.T) {
 	for _, c := range []struct{ got, want Finding }{
-		{Standby.New("$node"), Finding{Level: Warning, Code: "standby", Subject: "$node", Text: "$node is in standby and takes over nothing", Remedy: "quorate node online $node"}},
+		{Standby.New("$node"), Finding{Level: Warning, Code: "standby", Subject: "$node", Text: "$node is in standby and takes over nothing", Remedy: "quorate node online $node",
+			Operations: []Operation{{Do: Online, Node: "$node"}}}},
+		{ResourceNowhere.New("db", "stopped"), Finding{Level: Down, Code: "resource-down", Subject: "db", Text: "db is stopped", Remedy: "quorate why db"}},
 		{UnfitToRestart.Because("of-a-later-version").New("db", "a", "why", "fix"),
 			Finding{Level: Warning, Code: "unfit", Cause: "of-a-later-version", Subject: "db", Object: "a", Text: "a could not start db again: why", Remedy: "fix"}},
 		{NoQuorum.Because("older-version").New("a", "why"), Finding{Level: Down, Code: "no-quorum", Cause: "older-version", Subject: "a", Text: "a has no quorum: why"}},
 		{NoQuorum.Because("older-version").Mild(true).New("a", "why"), Finding{Level: Degraded, Code: "no-quorum", Cause: "older-version", Subject: "a", Text: "a has no quorum: why"}},
 		{Config.Mild(true).New("db", "text"), Finding{Level: Degraded, Code: "problem", Cause: "config", Object: "db", Text: "text"}},
 	} {
-		if c.got != c.want {
+		if !reflect.DeepEqual(c.got, c.want) {
 			t.Errorf("got %+v, want %+v", c.got, c.want)
 		}
 	}
@@ -39,7 +43,7 @@ func TestDeclarationsAreComplete(t *testing.T) {
 		if k.code == "" || k.level == "" || k.mild != "" && k.mild.rank() >= k.level.rank() {
 			t.Errorf("%q has the code %q and the levels %q and %q", k.text, k.code, k.level, k.mild)
 		}
-		os.Expand(k.text+" "+k.remedy, func(name string) string {
+		os.Expand(fmt.Sprint(k.text, " ", k.remedy, " ", k.does), func(name string) string {
 			if !slices.Contains(strings.Fields(k.args), name) {
 				t.Errorf("%s: %q has no argument %q", k.code, k.text, name)
 			}

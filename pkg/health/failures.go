@@ -7,8 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/lrm/lrmcore"
 	"github.com/quorate/quorate/pengine"
+	"github.com/quorate/quorate/pkg/finding"
 )
 
 // Failure is a failed operation that is still on record.
@@ -24,12 +26,39 @@ type Failure struct {
 	Call string `json:"-"`
 
 	operation, outcome string
+	// cause is the agent's message, or else its result.
+	cause string
+	// longer is a timeout to try, if the operation has run out of time and still has no more.
+	longer string
 	// tolerated tells that a monitor has found the resource degraded, which is not recovered.
 	tolerated bool
 }
 
 func (f Failure) sentence(nodes ...string) string {
-	return fmt.Sprintf("%s of %s failed on %s %s", f.operation, f.Resource, strings.Join(nodes, ", "), f.outcome)
+	return fmt.Sprintf("%s of %s failed on %s%s", f.operation, f.Resource, strings.Join(nodes, ", "), f.outcome)
+}
+
+// Brief begins with the cause, and is for a place that names the resource already.
+func (f Failure) Brief() string { return fmt.Sprintf("%s — %s on %s", f.cause, f.operation, f.Node) }
+
+// advise completes the remedy of a finding about the failure.
+func (f Failure) advise(found finding.Finding) finding.Finding {
+	if f.longer == "" {
+		return found
+	}
+	return found.NeedsTime(strings.Replace(f.operation, "probe", "monitor", 1), f.longer)
+}
+
+// longerTimeout returns twice the time after which an operation was given up, or "" if it has that by now.
+func longerTimeout(r pengine.Resource, operation string, took time.Duration) string {
+	want := 2 * max(took.Truncate(time.Second), time.Second)
+	if r.Orphan() || r.Class() == "stonith" || slices.ContainsFunc(r.Config().First("operations").All("op"), func(op *cib.Element) bool {
+		has, err := cib.ParseInterval(op.Get("timeout"))
+		return op.Get("name") == operation && err == nil && has >= want
+	}) {
+		return ""
+	}
+	return fmt.Sprintf("%.0fs", want.Seconds())
 }
 
 // Tolerated reports whether the resource still works, so that the cluster does nothing about it.
@@ -59,9 +88,16 @@ func Failures(res *pengine.Result) map[string][]Failure {
 		}
 		x := Failure{Resource: f.Resource.XMLID(), Node: f.Node.Name(), At: time.Unix(int64(number("last-rc-change")), 0), Call: f.Op.Get("call-id"),
 			Unusable: op == "probe" && (rc == lrmcore.ErrInstalled || rc == lrmcore.ErrArgs)}
-		x.operation, x.outcome = op, "("+outcome+")"
+		x.operation, x.outcome, x.cause = op, " ("+outcome+")", outcome
+		if number("op-status") == int(lrmcore.TimedOut) {
+			x.longer = longerTimeout(f.Resource, f.Op.Get("operation"), time.Duration(number("exec-time"))*time.Millisecond)
+		}
 		x.tolerated = op == "monitor" && (rc == lrmcore.Degraded || rc == lrmcore.DegradedPromoted)
 		if reason := strings.Join(strings.Fields(f.Op.Get("exit-reason")), " "); reason != "" {
+			x.cause += ": " + reason
+			if outcome == pengine.ResultText(lrmcore.ErrGeneric) { // it would only repeat "failed"
+				x.outcome, x.cause = "", reason
+			}
 			x.outcome += ": " + reason
 		}
 		if address := DeviceAddress(f.Resource, f.Node); address != "" {

@@ -102,7 +102,7 @@ func fetch(ctx context.Context, c *client.Client) (in Input, err error) {
 	}
 	in.Local, err = c.Status(ctx)
 	in.Now = time.Now()
-	in.Silent = in.unanswered(waited)
+	in.Silent = in.Unanswered(waited)
 	return in, err
 }
 
@@ -272,6 +272,10 @@ func (a *assessment) daemonProblems() {
 	resources := a.resourcesByID()
 	for _, st := range a.statuses() {
 		for _, f := range st.Findings {
+			// Each member repeats the warnings of the others, but only their author knows the operations.
+			if i := slices.IndexFunc(a.Findings, f.Same); i >= 0 && a.Findings[i].Operations == nil {
+				a.Findings[i].Operations = f.Operations
+			}
 			// Exclusion has a field of its own, and every node compares every ha.cf.
 			if slices.ContainsFunc(seen, f.Same) || f.Is(finding.Exclusion, finding.WithoutQuorum) || st != a.Local && f.Is(finding.HaCfDiffers) {
 				continue

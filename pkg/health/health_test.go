@@ -135,8 +135,8 @@ func TestSentences(t *testing.T) {
 	on := func(node, outcome string) Failure {
 		return Failure{Resource: "db", Node: node, operation: "start", outcome: outcome}
 	}
-	got := Sentences([]Failure{on("a", "(error): no disk"), on("b", "(timed out)"), on("c", "(error): no disk")})
-	if want := []string{"start of db failed on a, c (error): no disk", "start of db failed on b (timed out)"}; !slices.Equal(got, want) {
+	got := Sentences([]Failure{on("a", ": no disk"), on("b", " (timed out)"), on("c", ": no disk")})
+	if want := []string{"start of db failed on a, c: no disk", "start of db failed on b (timed out)"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -404,7 +404,11 @@ func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []
 			text, down = text+a.whyStopped(r.ID)+r.checkErrors(), finding.ResourceNowhere
 		}
 		noOutage := first.Class() == "stonith" || len(r.Serves) > 0 || r.State == Unknown && (len(r.Unprobed) > 0 && first.Disabled() || !first.Managed())
-		a.Findings.Add(down.Mild(noOutage), r.ID, text)
+		found := down.Mild(noOutage).New(r.ID, text)
+		if len(failures) > 0 {
+			found = failures[0].advise(found)
+		}
+		a.Findings.Put(found)
 		return
 	case Pending:
 		if r.Action != waiting || r.MovingTo != "" { // otherwise what it waits for has the finding
@@ -460,11 +464,11 @@ func (a *assessment) judge(r Resource, instances []pengine.Resource, failures []
 		switch {
 		case f.Unusable && Banned(first, f.Node):
 		case f.Unusable, limit > 0 && count >= limit:
-			a.Findings.Add(barred, r.ID, f.Node, f.Text)
+			a.Findings.Put(f.advise(barred.New(r.ID, f.Node, f.Text)))
 		case a.Now.Sub(f.At) < recentFailure:
-			a.Findings.Add(kind, r.ID, f.Text)
+			a.Findings.Put(f.advise(kind.New(r.ID, f.Text)))
 		default:
-			a.Findings.Add(kind.Mild(true), r.ID, Age(a.Now.Sub(f.At))+" ago, "+f.Text)
+			a.Findings.Put(f.advise(kind.Mild(true).New(r.ID, Age(a.Now.Sub(f.At))+" ago, "+f.Text)))
 		}
 	}
 }

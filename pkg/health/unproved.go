@@ -175,9 +175,9 @@ func (a *assessment) doubt(node string) (ids []string) {
 	return ids
 }
 
-// unanswered returns the members for whose status the daemon has waited in vain. A refusal
+// Unanswered returns the members for whose status the daemon has waited in vain. A refusal
 // takes no time, and a member on a serial line is not asked.
-func (in Input) unanswered(waited time.Duration) map[string]time.Duration {
+func (in Input) Unanswered(waited time.Duration) map[string]time.Duration {
 	if in.Local == nil || in.partial() || !in.Local.View.Quorum || waited < time.Second {
 		return nil
 	}

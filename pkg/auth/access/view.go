@@ -61,7 +61,7 @@ func withoutQuotes(s client.Status) *client.Status {
 	}
 	s.Findings, s.Problems = slices.Clone(s.Findings), slices.Clone(s.Problems)
 	for i, f := range s.Findings {
-		if s.Findings[i] = f.WithoutQuotes(); s.Findings[i] == f {
+		if s.Findings[i] = f.WithoutQuotes(); s.Findings[i].Text == f.Text {
 			continue
 		}
 		for k, text := range s.Problems {

@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,10 +15,10 @@ import (
 	"github.com/quorate/quorate/pkg/cli/runner"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/edit"
+	"github.com/quorate/quorate/pkg/edit/fence"
 	"github.com/quorate/quorate/pkg/fencing"
 	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health"
-	"github.com/quorate/quorate/pkg/sys/plain"
 )
 
 // NewFence returns "quorate fence".
@@ -76,22 +75,10 @@ Exit code: 0 if all tests pass, otherwise 1.`}
 }
 
 // testFences runs the tests of one device or target, or all with "".
-func testFences(ctx context.Context, env *cli.Env, name string) (tests []client.FenceTest, err error) {
-	st, err := client.StatusAt(ctx, env.RunDir)
-	if err != nil {
-		return nil, err
-	}
-	for _, m := range st.View.Members { // in turn: a device may allow one session only
-		own, err := query[[]client.FenceTest](ctx, env, client.Request{Verb: client.VerbFenceTest, Node: m.Name, Resource: name})
-		if err != nil {
-			return nil, err
-		}
-		tests = append(tests, own...)
-	}
-	slices.SortFunc(tests, func(a, b client.FenceTest) int {
-		return cmp.Or(cmp.Compare(a.Device, b.Device), cmp.Compare(a.Target, b.Target))
+func testFences(ctx context.Context, env *cli.Env, name string) ([]client.FenceTest, error) {
+	return connected(ctx, env, func(ctx context.Context, c *client.Client) ([]client.FenceTest, error) {
+		return fence.Test(ctx, c, name)
 	})
-	return slices.DeleteFunc(tests, func(t client.FenceTest) bool { return t.NotListed }), nil
 }
 
 func failedTests(tests []client.FenceTest) int {
@@ -100,11 +87,7 @@ func failedTests(tests []client.FenceTest) int {
 
 func printFenceTests(w io.Writer, tests []client.FenceTest) {
 	for _, t := range tests {
-		result := "ok"
-		if t.Error != "" {
-			result = "FAILED: " + plain.Line(t.Error)
-		}
-		fmt.Fprintf(w, "fence device %s for %s, tested from %s: %s (%s)\n", t.Device, t.Target, t.From, result, health.LastSuccess(t, time.Now()))
+		fmt.Fprintln(w, fence.Outcome(t, time.Now()))
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/runner"
+	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/edit"
 	"github.com/quorate/quorate/pkg/edit/fence"
 	"github.com/quorate/quorate/pkg/fencing"
@@ -169,7 +170,7 @@ the node. Do not start the node before the command has returned.`}
 
 // ConfirmOff tells the cluster that a node is off, and returns when that node may be started.
 func ConfirmOff(ctx context.Context, env *cli.Env, node string) error {
-	keepDown, err := fence.Cluster{RunDir: env.RunDir}.Confirm(ctx, node)
+	keepDown, err := connected(ctx, env, func(ctx context.Context, c *client.Client) (time.Duration, error) { return fence.Confirm(ctx, c, node) })
 	if keepDown > 0 {
 		fmt.Fprintf(env.Stderr, "Confirmed. Do not start Quorate on %s for %s: it may still take this node for down. Waiting for that.\n", node, keepDown)
 		time.Sleep(keepDown) // beyond the timeout too

@@ -15,13 +15,17 @@ import (
 // Cluster is reached through the daemon with this run directory.
 type Cluster struct{ RunDir string }
 
-// ask repeats a request while the DC is still gathering its members.
 func (c Cluster) ask(ctx context.Context, req *client.Request) (*client.Response, error) {
 	d, err := client.Dial(c.RunDir)
 	if err != nil {
 		return nil, err
 	}
 	defer d.Close()
+	return ask(ctx, d, req)
+}
+
+// ask repeats a request while the DC is still gathering its members.
+func ask(ctx context.Context, d *client.Client, req *client.Request) (*client.Response, error) {
 	for {
 		resp, err := d.Do(ctx, req)
 		if exitcode.Of(err) != exitcode.Unavailable {
@@ -36,8 +40,8 @@ func (c Cluster) ask(ctx context.Context, req *client.Request) (*client.Response
 }
 
 // Confirm tells the cluster that a node is off. Its daemon must not be started for keepDown afterwards.
-func (c Cluster) Confirm(ctx context.Context, node string) (keepDown time.Duration, err error) {
-	resp, err := c.ask(ctx, &client.Request{Verb: client.VerbConfirm, Node: node})
+func Confirm(ctx context.Context, c *client.Client, node string) (keepDown time.Duration, err error) {
+	resp, err := ask(ctx, c, &client.Request{Verb: client.VerbConfirm, Node: node})
 	if err != nil {
 		return 0, err
 	}

@@ -37,7 +37,7 @@ func Faults(node string, log []Entry, found finding.List, now time.Time) (out []
 		if !f.IsFault() || f.Is(ofIncidents...) || len(open) >= mostFaults || slices.ContainsFunc(open, same) {
 			continue
 		}
-		f.Text, f.Remedy = shorten([]string{mask.Masker{}.Text(f.Text)})[0], ""
+		f.Text, f.Remedy, f.Operations = shorten([]string{mask.Masker{}.Text(f.Text)})[0], "", nil
 		e := Entry{ID: fmt.Sprintf("%s-%x-fault-%d", node, now.UnixMicro(), i), Revision: 1, Time: now, Node: node,
 			Causes: []string{string(f.Level) + ": " + f.Text}, Fault: true, Findings: finding.List{f}, Unfinished: true}
 		if k := slices.IndexFunc(past, func(p Entry) bool { return slices.Equal(p.Causes, e.Causes) }); k >= 0 {

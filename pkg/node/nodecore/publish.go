@@ -96,7 +96,10 @@ func (n *Node) wanted() exclusion.Terms {
 	if t.Unguarded = n.unguarded(); t.Unguarded == "" && n.pub.guardMissing {
 		t.Unguarded = n.self + " has no guard to stop its resources if its daemon dies; see its log"
 	}
-	if t.Warnings = n.warnings(); t.Left {
+	for _, f := range n.warnings() {
+		t.Warnings = append(t.Warnings, f.Text)
+	}
+	if t.Left {
 		t.Mode = ""
 		n.keepUnmanaged(&t)
 	}

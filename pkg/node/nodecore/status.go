@@ -101,20 +101,21 @@ func (n *Node) Unguarded() (out []string) {
 
 // resetRisk says that a primitive, which force cannot release, has less time than its stop may
 // take, or returns "".
-func (n *Node) resetRisk(id string) string {
+func (n *Node) resetRisk(id string) (text string, enough time.Duration) {
 	rule := n.rules.Resources[id]
 	needs, who := rule.Stop+rule.Demote, "whose stop"
 	if before := n.dependantsTake(id, map[string]time.Duration{}); before > 0 {
 		needs, who = needs+before, "whose stop, after those of its dependants,"
 	}
 	if deadline := n.planFor(id).Deadline(id); !n.cfg.Means.Reset || deadline == 0 || deadline >= needs {
-		return ""
+		return "", 0
 	}
-	remedy := fmt.Sprintf("quorate resource set %[1]s --meta %[2]s=%.0[3]fs (or crm_resource --resource %[1]s --meta --set-parameter %[2]s --parameter-value %.0[3]fs)", id, exclusion.ReleaseTimeout, exclusion.ReleaseFor(needs).Seconds())
+	enough = exclusion.ReleaseFor(needs)
+	remedy := fmt.Sprintf("quorate resource set %[1]s --meta %[2]s=%.0[3]fs (or crm_resource --resource %[1]s --meta --set-parameter %[2]s --parameter-value %.0[3]fs)", id, exclusion.ReleaseTimeout, enough.Seconds())
 	if controller.Option(n.root, controller.OptionHaresources) != "" {
 		remedy = "a release_timeout in ha.cf that fits its stop"
 	}
-	return fmt.Sprintf("a loss of quorum may reset %s: force cannot release %s, %s may take %v, longer than its deadline; prevent that with: %s", n.self, id, who, needs, remedy)
+	return fmt.Sprintf("a loss of quorum may reset %s: force cannot release %s, %s may take %v, longer than its deadline; prevent that with: %s", n.self, id, who, needs, remedy), enough
 }
 
 // dependantsTake is how long the stops before that of a primitive may take, as far as they are
@@ -162,12 +163,12 @@ func needsItsStop(op *lrmcore.Op) bool {
 const maxWarnings = 10
 
 // warnings are what only this node knows and every status should show.
-func (n *Node) warnings() (out []string) {
+func (n *Node) warnings() (out finding.List) {
 	for _, name := range n.twins {
-		out = append(out, fmt.Sprintf("a second machine uses the name %s: it is ignored; shut it down, or give it its own name and an empty state directory", name))
+		out.Report(finding.Deadlines, n.self, fmt.Sprintf("a second machine uses the name %s: it is ignored; shut it down, or give it its own name and an empty state directory", name))
 	}
 	if text := n.pulled.unordered(n.rules); text != "" {
-		out = append(out, text)
+		out.Report(finding.Deadlines, n.self, text)
 	}
 	for _, id := range slices.Sorted(maps.Keys(n.slowStops)) {
 		rule, known := n.rules.Resources[id]
@@ -175,25 +176,34 @@ func (n *Node) warnings() (out []string) {
 			continue
 		}
 		if took, allowed := n.slowStops[id], n.planFor(id).Allows(id); allowed > 0 && took > allowed {
-			out = append(out, fmt.Sprintf("a stop of %s took %v on %s, longer than its deadline allows: without quorum it is killed after %v; set its %s to %.0fs or more (release_timeout in ha.cf with \"crm no\")",
-				id, took.Round(time.Millisecond), n.self, allowed.Round(time.Millisecond), exclusion.ReleaseTimeout, math.Ceil(2*took.Seconds())))
+			enough := math.Ceil(2 * took.Seconds())
+			out = append(out, n.shortDeadline(id, enough, fmt.Sprintf("a stop of %s took %v on %s, longer than its deadline allows: without quorum it is killed after %v; set its %s to %.0fs or more (release_timeout in ha.cf with \"crm no\")",
+				id, took.Round(time.Millisecond), n.self, allowed.Round(time.Millisecond), exclusion.ReleaseTimeout, enough)))
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(n.unreachable)) {
 		if len(out) >= maxWarnings {
 			break
 		}
-		if risk := n.resetRisk(id); risk != "" {
-			out = append(out, risk)
+		if risk, enough := n.resetRisk(id); risk != "" {
+			out = append(out, n.shortDeadline(id, enough.Seconds(), risk))
 		}
 	}
 	return out
 }
 
+// shortDeadline is a warning that a release-timeout of so many seconds would end. With haresources, only ha.cf can set that.
+func (n *Node) shortDeadline(id string, seconds float64, text string) finding.Finding {
+	if controller.Option(n.root, controller.OptionHaresources) != "" {
+		return finding.Deadlines.New(n.self, text)
+	}
+	return finding.ShortDeadline.New(n.self, text, id, fmt.Sprintf("%.0fs", seconds))
+}
+
 // Findings returns what the status says about exclusion.
 func (n *Node) Findings() (out finding.List) {
 	out.Report(finding.Deadlines, "", n.rules.Problems...)
-	out.Report(finding.Deadlines, n.self, n.warnings()...)
+	out = append(out, n.warnings()...)
 	for _, m := range n.view.Members {
 		if m.Name != n.self {
 			out.Report(finding.Deadlines, m.Name, n.state.termsOf(m).Warnings...)
@@ -204,7 +214,7 @@ func (n *Node) Findings() (out finding.List) {
 	}
 	if n.view.Quorum {
 		for _, node := range n.view.Lost {
-			out.Report(finding.Unreleased, node, n.awaited(node)...)
+			out = append(out, n.awaited(node)...)
 		}
 	}
 	slices.SortStableFunc(out, func(a, b finding.Finding) int { return cmp.Compare(a.Text, b.Text) })
@@ -212,7 +222,7 @@ func (n *Node) Findings() (out finding.List) {
 }
 
 // awaited says what a lost node may still be running.
-func (n *Node) awaited(node string) (out []string) {
+func (n *Node) awaited(node string) (out finding.List) {
 	t := n.Controller.Unproven(node)
 	var bounded, unbounded []string
 	if t.Mode == exclusion.ByDevice {
@@ -226,10 +236,10 @@ func (n *Node) awaited(node string) (out []string) {
 		}
 	}
 	if len(bounded) > 0 {
-		out = append(out, fmt.Sprintf("%s is lost and may still be stopping %s: the takeover waits that much longer than usual", node, brief(bounded)))
+		out.Report(finding.Unreleased, node, fmt.Sprintf("%s is lost and may still be stopping %s: the takeover waits that much longer than usual", node, brief(bounded)))
 	}
 	if len(unbounded) > 0 {
-		out = append(out, fmt.Sprintf("%[1]s is lost and may still be running %[2]s, without a deadline: the takeover waits until %[1]s is back or fenced; if it is off, run: %[3]s", node, brief(unbounded), controller.ConfirmCommand(node)))
+		out.Add(finding.AwaitsConfirmation, node, fmt.Sprintf("%[1]s is lost and may still be running %[2]s, without a deadline: the takeover waits until %[1]s is back or fenced; if it is off, run: %[3]s", node, brief(unbounded), controller.ConfirmCommand(node)))
 	}
 	return out
 }
@@ -258,12 +268,14 @@ func (n *Node) Explain(id string) []string {
 	if n.outOfReach(id) {
 		out = append(out, "out of reach: force cannot release it, only a stop that runs to its end can; if it was started by hand or before an upgrade, run: quorate resource restart "+id)
 	}
-	if risk := n.resetRisk(id); risk != "" && n.unreachable[id] {
+	if risk, _ := n.resetRisk(id); risk != "" && n.unreachable[id] {
 		out = append(out, risk)
 	}
 	for _, node := range n.view.Lost {
 		if n.view.Quorum && n.rules.Waits(n.Controller.Unproven(node), id, true) {
-			out = append(out, n.awaited(node)...)
+			for _, f := range n.awaited(node) {
+				out = append(out, f.Text)
+			}
 		}
 	}
 	return out
