@@ -52,7 +52,7 @@ func TestUnproved(t *testing.T) {
 func TestUnansweredMembers(t *testing.T) {
 	in := scene{}.input(t)
 	in.Members = in.Members[:1]
-	if refused, silent := in.Unanswered(time.Millisecond), in.unanswered(2*time.Second); len(refused) != 0 || len(silent) != 1 || silent["c"] == 0 {
+	if refused, silent := in.Unanswered(time.Millisecond), in.Unanswered(2*time.Second); len(refused) != 0 || len(silent) != 1 || silent["c"] == 0 {
 		t.Errorf("refused: %v; silent: %v", refused, silent)
 	}
 }
