@@ -115,9 +115,9 @@ var Requests = map[string]Rule{
 	client.VerbVoter:         {Operate, Socket},
 	client.VerbReload:        {Operate, Socket},
 	client.VerbRestart:       {Operate, Socket},
-	client.VerbConfirm:       {Operate, Socket},
+	client.VerbConfirm:       {Operate, Socket | Session},
 	client.VerbFence:         {Operate, Socket},
-	client.VerbFenceTest:     {Operate, Socket},
+	client.VerbFenceTest:     {Operate, Socket | Session},
 	client.VerbForgetFencing: {Operate, Socket},
 	client.VerbFail:          {Operate, Socket},
 
