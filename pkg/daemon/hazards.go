@@ -31,10 +31,15 @@ func (d *Daemon) tryEdit(ctx context.Context, before *cib.Element, e admitted, p
 	if len(r.Hazards) == 0 && len(d.hazardsBetween(ctx, before, e.after, false, false).Hazards) > 0 {
 		r.Hazards = []string{"together with what this account may not read, the change is unsafe; ask an administrator"}
 	}
+	live, _ := d.current() // the replica has no status
+	if live == nil {
+		return r
+	}
+	after := live.WithReplaced(live.First("configuration"), e.after.First("configuration"))
 	resolving.Lock()
 	defer resolving.Unlock()
 	if compute(before, func() error {
-		return edit.Foresee(&r, before, e.after, e.acl.Readable(before), func() (*health.Report, error) {
+		return edit.Foresee(&r, live, after, e.acl.Readable(before), func() (*health.Report, error) {
 			_, report, err := d.observer.assess(ctx)
 			return report, err
 		})

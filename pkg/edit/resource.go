@@ -58,7 +58,7 @@ func (c *Change) start(e *cib.Element) error {
 
 // retry has each primitive of a resource forgotten: the daemon knows no other kind.
 func (c *Change) retry(e *cib.Element, node string) error {
-	c.Title = "Clear the failures of " + e.ID() + " and probe it again"
+	c.Title = "Retry " + e.ID() + ": clear its failures and probe it again"
 	if _, err := findNode(c.Want, node); node != "" && err != nil {
 		return err
 	}
@@ -85,7 +85,7 @@ func (c *Change) retryAll(node string, now time.Time) error {
 			c.Requests = append(c.Requests, &client.Request{Verb: client.VerbCleanup, Resource: e.ID(), Node: node})
 		}
 	}
-	c.Title = "Clear the failures on " + cmp.Or(node, "all nodes")
+	c.Title = "Retry what has failed on " + cmp.Or(node, "all nodes")
 	if len(c.Requests) == 0 {
 		c.Notes = append(c.Notes, "No failure is on record.")
 	}

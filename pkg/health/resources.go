@@ -489,7 +489,7 @@ func Banned(r pengine.Resource, node string) bool {
 func (a *assessment) whyStopped(id string) string {
 	if a.Explain && a.schedule() != nil {
 		if w := a.explained.Why(id); w != nil {
-			return ": " + w.Sentence
+			return ": " + strings.TrimPrefix(w.Sentence, id+" stays stopped: ") // the finding has said that
 		}
 	}
 	return ""

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
 	"github.com/quorate/quorate/lrm/cgroup/cgrouptest"
@@ -31,11 +32,20 @@ const previewRoles = `<acls><acl_target id="ann"><role id="all"/></acl_target><a
 <acl_role id="all"><acl_permission id="p1" kind="write" xpath="/cib"/></acl_role><acl_role id="look"><acl_permission id="p2" kind="read" xpath="/cib"/></acl_role>
 <acl_role id="blind"><acl_permission id="p3" kind="deny" xpath="//*[contains(@id,concat('va','ult'))]"/></acl_role></acls>`
 
-// mend presses the button of a finding with the keyboard.
+// mend opens the preview of a finding's button with the keyboard. It presses again if a redraw has taken the focus.
 func (b *consoleTab) mend(label string) {
 	b.t.Helper()
-	b.act("#cluster", fmt.Sprintf(`[...e.querySelectorAll("button")].some(x => x.textContent == %q && x.checkVisibility() && (x.focus(), document.activeElement == x))`, label))
-	b.press(kb.Enter)
+	b.until("the preview of "+label, func() (bool, string) {
+		state, err := chromedp.Run(b.ctx, chromedp.Evaluate[string](fmt.Sprintf(`(() => {
+			if (document.querySelector("#ask").open) return "open";
+			const x = [...document.querySelectorAll("#cluster button")].find(x => x.textContent == %q && x.checkVisibility() && !x.ariaBusy);
+			x?.focus();
+			return x && document.activeElement == x ? "focused" : document.body.innerText })()`, label)))
+		if state == "focused" {
+			b.press(kb.Enter)
+		}
+		return state == "open", fmt.Sprint(state, err)
+	})
 }
 
 func (b *consoleTab) become(user string) {
@@ -92,7 +102,7 @@ func TestFindingsAndPreviewsInChromium(t *testing.T) {
 	b.hides("#fencing-question")
 
 	// A start that times out gets more time, and is retried.
-	c.expectExit(owner, 1, "touch /tmp/slow; quorate resource add app ocf:test:moody --op start.timeout=2s --avoid "+here+" --avoid "+spare, "--op start.timeout=4s")
+	c.expectExit(owner, 1, "touch /tmp/slow; quorate option set auto-recovery=false; quorate resource add app ocf:test:moody --op start.timeout=2s --avoid "+here+" --avoid "+spare, "--op start.timeout=4s")
 	b.shows(".findings", "Set start timeout to 4s")
 	b.look("mend")
 	b.mend("Set start timeout to 4s")
@@ -202,7 +212,7 @@ func TestFailingUnitInChromium(t *testing.T) {
 	c.formed(here)
 	b := openConsole(c)
 	const cause = "exit code 3; see journalctl -u shop.service"
-	c.expectExit(here, 1, "quorate fence disable; quorate resource add shop systemd:shop", "start of shop failed on "+here+": "+cause)
+	c.expectExit(here, 1, "quorate fence disable; quorate option set auto-recovery=false; quorate resource add shop systemd:shop", "start of shop failed on "+here+": "+cause)
 	b.shows(".findings", cause)
 	b.act("#resources .note", fmt.Sprintf("e.textContent.startsWith(%q)", cause))
 	b.shows("#resources", "retry it once the cause is fixed")
