@@ -174,7 +174,7 @@ func drawNode(n pengine.Node, dc string) Node {
 			continue
 		}
 		x := Place{ID: r.XMLID(), Name: r.Name(), Tone: Good}
-		if r.Failed() {
+		if r.Failed() || n.Unclean() {
 			x.Tone = Bad
 		}
 		if r.Promoted() {

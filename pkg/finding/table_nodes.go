@@ -15,6 +15,7 @@ var (
 		args: "node silence", subject: "node", text: "$node has sent no heartbeat for $silence: it has crashed, hangs or is cut off", remedy: "the others take over after deadtime; quorate events --follow shows it"})
 	OwnerLate = NodeLate.variant(Kind{cause: "owner-late", level: Down, meaning: "such a member runs resources that no other node serves",
 		args: "node silence resources", text: "$node, which serves $resources, has sent no heartbeat for $silence: it has crashed, hangs or is cut off"})
+	OwnerFenced = OwnerLate.variant(Kind{args: "node resources", text: "$node, which served $resources, has been fenced, and no other node has taken over yet"})
 
 	Standby = nodes.declare(Kind{code: "standby", level: Warning, meaning: "a node is in standby; degraded if a failure has put it there",
 		args: "node", subject: "node", text: "$node is in standby and takes over nothing", remedy: "quorate node online $node", does: does{{Do: Online, Node: "$node"}}})

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/link"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/client"
@@ -85,5 +86,18 @@ func TestDeadDCIsDown(t *testing.T) {
 	r := assessed(t, Input{Root: parsed(t), Local: local, Now: time.Unix(10000, 0)})
 	if len(r.Findings) == 0 || r.Findings[0].Level != finding.Down || r.Findings[0].Code != "no-quorum" {
 		t.Errorf("%+v", r.Findings)
+	}
+}
+
+func TestFencedOwnerServesNothing(t *testing.T) {
+	root, err := cib.ParseText(pair, "test")
+	if err != nil {
+		t.Fatal(err)
+	}
+	b := statusOf("b", "a")
+	b.Peers[0].Links = []ccm.LinkStatus{{Name: "eth0", Up: true, Silence: 4 * time.Second}}
+	b.Fencing = []fencing.Event{{Target: "a", Action: "reboot", Status: fencing.Success, Completed: 9997}}
+	if r, err := Assess(Input{Root: root, Local: b, Now: time.Unix(10000, 0)}); err != nil || r.State != finding.Down || !r.Findings[0].Is(finding.OwnerFenced) {
+		t.Errorf("%+v, %v", r, err)
 	}
 }

@@ -135,6 +135,11 @@ const longSilence = 20 * time.Second
 // are small and answers are not, so a path that loses large packets lets only the former pass.
 func (a *assessment) silentMembers() {
 	for i, n := range a.Nodes {
+		if a.justFenced(n.Name) { // the CIB shows that late if it was the DC
+			if served := a.doubt(n.Name); served != nil {
+				a.Findings.Add(finding.OwnerFenced, n.Name, few(served))
+			}
+		}
 		if n.State == Offline || n.State == Unclean || a.Local == nil {
 			continue
 		}
