@@ -36,7 +36,7 @@ func BenchmarkPage(b *testing.B) {
 		if err != nil {
 			b.Fatal(err)
 		}
-		if p, err = p.draw(tmpl, pic); err != nil || len(p.blocks) != nodes+resources+1 {
+		if p, err = p.draw(tmpl, pic); err != nil || len(p.blocks) != nodes+resources+2 {
 			b.Fatal(len(p.blocks), err)
 		}
 	}

@@ -73,7 +73,7 @@ func TestRefused(t *testing.T) {
 			}
 		}
 	}
-	old := until("the cluster", func(p *page) bool { return len(p.blocks) == 7 })
+	old := until("the cluster", func(p *page) bool { return len(p.blocks) == 8 })
 	close(revoked)
 	p := until("the refusal", func(p *page) bool { return p.trouble == "permission denied: no role" })
 	if n := p.since(old.number); len(p.blocks) != 0 || len(n.Order) != len(lists) || len(n.Order["nodes"]) != 0 || !p.at.IsZero() {

@@ -3,6 +3,7 @@ package console
 import (
 	"context"
 	"encoding/json"
+	"io"
 	"net/http"
 	"strings"
 	"time"
@@ -37,10 +38,18 @@ func (r reporter) Write(step []byte) (int, error) {
 	return len(step), nil
 }
 
+// A sequel waits for the rest of an outcome, writes a line for each step on the way, and returns the result.
+type sequel func(ctx context.Context, progress io.Writer) (string, error)
+
 // applyAndFollow makes a change and answers with its title. With the field follow, it goes on to
 // report what a command would print, until the cluster has carried the change out.
 func (s *server) applyAndFollow(w http.ResponseWriter, r *http.Request, v visitor) {
-	p, err := answerOf(s, r, v, apply)
+	var then sequel
+	p, err := answerOf(s, r, v, func(ctx context.Context, q *question) (*proposal, error) {
+		p, err := apply(ctx, q)
+		then = q.sequel
+		return p, err
+	})
 	if err != nil {
 		refuse(w, err)
 		return
@@ -52,9 +61,16 @@ func (s *server) applyAndFollow(w http.ResponseWriter, r *http.Request, v visito
 	out, last := reporter{w}, report{State: Good, Again: p.Prepares()}
 	if p.operation.perform == nil {
 		out.send(report{State: Busy})
-		if last.Text, err = s.await(r.Context(), v, p, out); err != nil {
-			last = report{State: Bad, Text: err.Error()}
-		}
+		last.Text, err = s.await(r.Context(), v, p, out)
+	}
+	if err == nil && then != nil {
+		var text string
+		out.send(report{State: Busy})
+		text, err = then(r.Context(), out)
+		last.Text = strings.TrimSpace(last.Text + "\n" + text)
+	}
+	if err != nil {
+		last = report{State: Bad, Text: err.Error()}
 	}
 	out.send(last)
 }

@@ -2,6 +2,7 @@ package console
 
 import (
 	"bytes"
+	"cmp"
 	"embed"
 	"html/template"
 	"slices"
@@ -9,7 +10,6 @@ import (
 
 	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health"
-	"github.com/quorate/quorate/pkg/lvs"
 )
 
 // assets are the page, what it is made of, and the templates of its blocks.
@@ -33,6 +33,8 @@ type page struct {
 	// at is when the daemon last answered; trouble is why it does not, or "".
 	at      time.Time
 	trouble string
+	// connections is shared with the pages before and after this one.
+	connections *connectionHistory
 }
 
 // block is a part of the page, and the number of the page that it changed with.
@@ -102,8 +104,18 @@ func (p *page) draw(t *template.Template, pic *Picture) (*page, error) {
 			return nil, err
 		}
 	}
-	for _, views := range lvs.ByService(pic.health.Directors) {
-		if err := add("resources", "service", "service "+views[0].Key(), views); err != nil {
+	out.connections = cmp.Or(p.connections, new(connectionHistory))
+	services := frontServices(pic.root, pic.health.Directors, out.connections)
+	if err := add("services", "service-title", "services", services); err != nil {
+		return nil, err
+	}
+	for _, s := range services {
+		if err := add("services", "service-block", "service "+s.ID, s); err != nil {
+			return nil, err
+		}
+	}
+	for i, d := range pic.health.Databases {
+		if err := add("databases", "database", "database "+d.Name, database{d, i == 0}); err != nil {
 			return nil, err
 		}
 	}

@@ -107,7 +107,7 @@ func TestPage(t *testing.T) {
 	}
 	first := draw(&page{number: 40})
 	n := first.since(0)
-	if len(n.Blocks) != 7 || len(n.Order["resources"]) != 4 || first.number != 41 {
+	if len(n.Blocks) != 8 || len(n.Order["resources"]) != 4 || first.number != 41 {
 		t.Errorf("all of it: %v", n)
 	}
 	b, err := json.Marshal(n)

@@ -22,6 +22,8 @@ type question struct {
 	visitor visitor
 	daemon  *client.Client
 	form    url.Values
+	// sequel is set by an operation that has more to wait for than resources.
+	sequel sequel
 
 	server    *server
 	computing bool

@@ -26,16 +26,18 @@ func newView[T any](a audience, show func(context.Context, *question) (T, error)
 }
 
 var views = map[string]view{
-	"about":       newView(linksToo, resourceView),
-	"agents":      newView(accountsOnly, agentsView),
-	"constraints": newView(linksToo, constraintsView),
-	"diff":        newView(linksToo, diffView),
-	"form":        newView(accountsOnly, formView),
-	"links":       newView(accountsOnly, linksView),
-	"log":         newView(linksToo, logView),
-	"node":        newView(linksToo, nodeView),
-	"options":     newView(linksToo, optionsView),
-	"timeline":    newView(linksToo, timelineView),
+	"about":        newView(linksToo, resourceView),
+	"agents":       newView(accountsOnly, agentsView),
+	"constraints":  newView(linksToo, constraintsView),
+	"diff":         newView(linksToo, diffView),
+	"form":         newView(accountsOnly, formView),
+	"links":        newView(accountsOnly, linksView),
+	"log":          newView(linksToo, logView),
+	"node":         newView(linksToo, nodeView),
+	"options":      newView(linksToo, optionsView),
+	"service":      newView(linksToo, serviceView),
+	"service-form": newView(accountsOnly, serviceFormView),
+	"timeline":     newView(linksToo, timelineView),
 }
 
 // An operation is what a button or form with data-do=NAME asks for. It is previewed before it is made.
@@ -50,11 +52,20 @@ type operation struct {
 
 // operations has those that are not an [edit.Action].
 var operations = map[string]operation{
-	"take-back":       {change: takeBack},
+	"add-server":      onService(addServer, "service-preview"),
+	"add-service":     onService(addService, "service-preview"),
 	"confirm-off":     {change: confirmationChange, preview: "confirm-off", perform: confirmOff},
 	"disable-fencing": {change: switchFencing("Turn fencing off", false), preview: "without-fencing"},
+	"drain":           onService(drainServer, "drain-preview"),
+	"enable":          onService(enableServer, "enable-preview"),
 	"enable-fencing":  {change: switchFencing("Turn fencing on", true)},
+	"remove-server":   onService(removeServer, "drop-preview"),
+	"remove-service":  onService(removeService, "drop-preview"),
+	"set-service":     onService(setService, "service-preview"),
+	"switchover":      {change: planSwitchover, preview: "switchover-preview", perform: switchover},
+	"take-back":       {change: takeBack},
 	"test-fence":      {change: fenceTestChange, perform: testFence},
+	"weight":          onService(weighServer, "service-preview"),
 }
 
 func operationOf(q *question) operation {

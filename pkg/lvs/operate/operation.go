@@ -21,7 +21,7 @@ type Operation struct {
 	Title string
 	// Service is "" for all that have a certain server.
 	Service string
-	// Missing, which may be nil, names what is still to happen once the change is in force; see [Awaited].
+	// Missing, which may be nil, names what is still to happen once the change is in force; see [Await].
 	Missing func([]lvs.Report) string
 
 	// These come from the last call of [Operation.Want]. Last is the objection to taking out the last working server, or "".

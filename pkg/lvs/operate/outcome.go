@@ -1,8 +1,10 @@
 package operate
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"io"
 	"reflect"
 	"slices"
 	"time"
@@ -12,14 +14,44 @@ import (
 	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/lvs"
+	"github.com/quorate/quorate/pkg/sys/exitcode"
 )
 
-// Awaited says what is still to happen until every director has the current definitions in force and missing,
-// which may be nil, returns "". The reports are those on these definitions. It fails if no director runs.
-func Awaited(root *cib.Element, missing func([]lvs.Report) string) (_ []lvs.Report, what string, _ error) {
+const (
+	pollEvery = 200 * time.Millisecond
+	// progressEvery is the least time between two lines of progress.
+	progressEvery = 3 * time.Second
+)
+
+// Await waits until every director has the current definitions in force and missing, which
+// names what is still to happen and may be nil, returns "".
+func Await(ctx context.Context, load func(context.Context) (*cib.Element, error), progress io.Writer, timeout time.Duration, missing func([]lvs.Report) string) ([]lvs.Report, error) {
+	begun, printedAt, printed := time.Now(), time.Now(), ""
+	for {
+		root, err := load(ctx)
+		if err != nil {
+			return nil, fmt.Errorf("the change is stored, but its outcome is unknown: %w", err)
+		}
+		reports, what, err := awaited(root, missing)
+		if what == "" || err != nil {
+			return reports, err
+		}
+		if time.Since(begun) > timeout {
+			return nil, exitcode.Errorf(exitcode.Timeout, "still waiting for %s after %v. The change is stored; see quorate lvs status", what, timeout)
+		}
+		if what != printed && time.Since(printedAt) > progressEvery {
+			printed, printedAt = what, time.Now()
+			fmt.Fprintln(progress, "  waiting for", what)
+		}
+		time.Sleep(pollEvery)
+	}
+}
+
+// awaited returns the reports on the current definitions, and what is still to happen.
+func awaited(root *cib.Element, missing func([]lvs.Report) string) (_ []lvs.Report, what string, _ error) {
 	nodes := runningOn(root, lvs.DirectorID)
 	if len(nodes) == 0 {
-		return nil, "a director to start", errors.New("the change is stored, but no director runs; see quorate why " + lvs.CloneID)
+		return nil, "", errors.New("the change is stored, but no director runs; see quorate why " + lvs.CloneID)
 	}
 	setup := lvs.Stored(root)
 	revision := setup.Revision()

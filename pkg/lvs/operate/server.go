@@ -76,7 +76,7 @@ func (t Target) last(setup *lvs.Setup, reports []lvs.Report) string {
 // One that cannot reach it must not hold up a deployment.
 const standbyPatience = 5 * time.Second
 
-// returned waits for a server to be in service; see [Awaited].
+// returned waits for a server to be in service; see [Await].
 func (t Target) returned() func([]lvs.Report) string {
 	var lastAbsent time.Time
 	return func(reports []lvs.Report) string {

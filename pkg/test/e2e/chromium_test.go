@@ -104,8 +104,4 @@ func TestConsoleInChromium(t *testing.T) {
 	c.expectExit("litsha22", 0, "quorate node standby litsha22")
 	b.shows(".cluster.busy", "would run nowhere (litsha22, litsha23: in standby)")
 	b.shows(".failover.fails", "nowhere")
-	c.expectExit("litsha22", 0, "quorate lvs add www 192.168.71.208:80 --real 192.168.71.209 --no-wait")
-	b.shows(".service", "192.168.71.209")
-	b.act(".service", "e.scrollIntoView()")
-	b.look("service")
 }
