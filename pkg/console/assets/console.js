@@ -276,7 +276,7 @@ async function preview(request, origin) {
     const html = await (await call("/plan", request)).text();
     previewed = { request, origin };
     present(ask, element(`<div class="body">${html}</div>`));
-    $(".apply :is(input:not([type=hidden]), button)", ask)?.focus();
+    $(".apply input:not([type=hidden])", ask)?.focus(); // never the button, which a second Enter would press
   } catch (e) {
     if (source) present(ask, errorBody(e));
   }
