@@ -18,7 +18,7 @@ import (
 // operation, as lrm_resource elements have it.
 type history struct {
 	rsc map[string]*cib.Element // changed by set and forget only
-	// sorted is what element returned last, and changes what has happened since. Both
+	// sorted is what list returned last, and changes what has happened since. Both
 	// are nil until it is first called.
 	sorted  []*cib.Element
 	changes map[string]*cib.Element
@@ -172,13 +172,18 @@ func (h *history) instances(resources ...string) (out []string) {
 
 // element returns the lrm element of a node.
 func (h *history) element(nodeID string) *cib.Element {
+	return cib.New("lrm", "id", nodeID).WithChild(cib.New("lrm_resources").WithChildren(h.list()...))
+}
+
+// list returns the resources in order.
+func (h *history) list() []*cib.Element {
 	if h.changes == nil {
 		h.sorted = patchResources(nil, h.rsc)
 	} else if len(h.changes) > 0 {
 		h.sorted = patchResources(h.sorted, h.changes)
 	}
 	h.changes = map[string]*cib.Element{}
-	return cib.New("lrm", "id", nodeID).WithChild(cib.New("lrm_resources").WithChildren(h.sorted...))
+	return h.sorted
 }
 
 // failed reports whether a result is not what the transition expected.

@@ -42,32 +42,54 @@ func (m *Machine) ownState() *cib.Element {
 // withOwnStarts adds to what the DC has said of this node the starts that it has not shown. A member
 // that is cut off keeps its view for a deadtime, and must not call its own service stopped meanwhile.
 func (m *Machine) withOwnStarts(state *cib.Element) *cib.Element {
-	started := map[string]bool{}
-	for id, rsc := range m.hist.rsc {
-		if lastOp(rsc).Get("operation") == "start" {
-			started[id] = true
-		}
-	}
+	shown := resourcesOf(state)
+	started := maps.Clone(m.unshown.update(m.hist.list(), shown))
 	for _, op := range m.flight {
-		if op.Name == "start" {
+		if op.Name == "start" && !showsActive(shown, op.Resource) {
 			started[op.Resource] = true
-		}
-	}
-	for _, rsc := range resourcesOf(state) {
-		if started[rsc.ID()] && mayBeActive(rsc) {
-			delete(started, rsc.ID())
 		}
 	}
 	if len(started) == 0 {
 		return state
 	}
-	list := slices.DeleteFunc(slices.Clone(resourcesOf(state)), func(rsc *cib.Element) bool { return started[rsc.ID()] })
-	for _, id := range slices.Sorted(maps.Keys(started)) {
-		if rsc := m.resourceElement(id); rsc != nil {
-			list = append(list, rsc)
+	changes := map[string]*cib.Element{}
+	for id := range started {
+		changes[id] = m.resourceElement(id)
+	}
+	return withResources(state, patchResources(shown, changes))
+}
+
+// unshownStarts has the resources that a node has started and the DC does not show as active.
+// The document is asked for after each change, so only what differs from the last lists is looked at.
+type unshownStarts struct {
+	own, shown []*cib.Element
+	ids        map[string]bool
+}
+
+func (u *unshownStarts) update(own, shown []*cib.Element) map[string]bool {
+	if u.ids == nil {
+		u.ids = map[string]bool{}
+	}
+	for _, lists := range [][2][]*cib.Element{{u.own, own}, {u.shown, shown}} {
+		changed, ids := diffResources(lists[0], lists[1])
+		for _, rsc := range changed {
+			ids = append(ids, rsc.ID())
+		}
+		for _, id := range ids {
+			if rsc := findResource(own, id); rsc != nil && lastOp(rsc).Get("operation") == "start" && !showsActive(shown, id) {
+				u.ids[id] = true
+			} else {
+				delete(u.ids, id)
+			}
 		}
 	}
-	return withResources(state, list)
+	u.own, u.shown = own, shown
+	return u.ids
+}
+
+func showsActive(list []*cib.Element, id string) bool {
+	rsc := findResource(list, id)
+	return rsc != nil && mayBeActive(rsc)
 }
 
 // unreportedState is the state of a node of which this node knows nothing recent: it may run anything.

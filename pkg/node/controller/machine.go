@@ -75,8 +75,9 @@ type Machine struct {
 	asked     time.Time // when a shutdown was last asked for
 	leavingAt time.Time // when it was asked for first
 
-	dc    *dc                     // set while this node is the DC
-	shown map[string]*cib.Element // node_state by name, as the DC told
+	dc      *dc                     // set while this node is the DC
+	shown   map[string]*cib.Element // node_state by name, as the DC told
+	unshown unshownStarts
 	// lastStatus is the same as this node last had it as the DC; nil once it knows a newer one.
 	lastStatus map[string]*cib.Element
 	// informed tells that this node has had the status of all members, and has missed no view since.

@@ -11,11 +11,21 @@ import (
 // Lists of lrm_resource elements are sorted by id and never modified. An unchanged
 // resource is the same element in the next list.
 
+func compareID(e *cib.Element, id string) int { return strings.Compare(e.ID(), id) }
+
+// findResource returns nil if a list lacks the resource.
+func findResource(list []*cib.Element, id string) *cib.Element {
+	if i, found := slices.BinarySearchFunc(list, id, compareID); found {
+		return list[i]
+	}
+	return nil
+}
+
 // patchResources returns a list with the changes applied; nil removes a resource.
 func patchResources(list []*cib.Element, changes map[string]*cib.Element) []*cib.Element {
 	out := make([]*cib.Element, 0, len(list)+len(changes))
 	for _, id := range slices.Sorted(maps.Keys(changes)) {
-		i, found := slices.BinarySearchFunc(list, id, func(e *cib.Element, id string) int { return strings.Compare(e.ID(), id) })
+		i, found := slices.BinarySearchFunc(list, id, compareID)
 		if out, list = append(out, list[:i]...), list[i:]; found {
 			list = list[1:]
 		}
