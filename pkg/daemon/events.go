@@ -13,10 +13,15 @@ import (
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/daemon/apiserver"
 	"github.com/quorate/quorate/pkg/health/events"
+	"github.com/quorate/quorate/pkg/sys/cputime"
 )
 
-// lookPause is the least time between two snapshots of a cluster that is changing.
-const lookPause = 25 * time.Millisecond
+const (
+	// lookPause is the least time between two snapshots of a cluster that is changing.
+	lookPause = 25 * time.Millisecond
+	// lookShare keeps the snapshots of a large cluster to that part of the time.
+	lookShare = 50
+)
 
 // eventPush carries new entries to a member.
 type eventPush struct {
@@ -66,14 +71,16 @@ func (r *eventRecorder) run(ctx context.Context, inPlace bool) {
 		events.Snapshot
 		rest *events.Snapshot
 		news <-chan struct{}
+		cost time.Duration
 	}
 	go r.save(ctx)
 	tracker := events.Tracker{Self: r.d.opts.Self, Deadtime: r.d.info.conf.Deadtime, InPlace: inPlace}
 	var view ccm.View
 	for {
-		s, ok := snapshot(r.d, func() sight {
-			defer func() { r.rest = nil }()
-			return sight{r.look(), r.rest, r.d.news}
+		s, ok := snapshot(r.d, func() (s sight) {
+			s.cost = cputime.Of(func() { s.Snapshot = r.look() })
+			s.rest, s.news, r.rest = r.rest, r.d.news, nil
+			return s
 		})
 		if !ok {
 			return
@@ -103,7 +110,7 @@ func (r *eventRecorder) run(ctx context.Context, inPlace bool) {
 		if tracker.Open() {
 			again = time.After(events.Quiet)
 		}
-		time.Sleep(lookPause)
+		time.Sleep(min(max(lookPause, lookShare*s.cost), 10*lookPause))
 		select {
 		case <-s.news:
 		case <-again:

@@ -37,11 +37,16 @@ func addressOf(p *cib.Element) netip.Addr {
 // Holder returns the top-level resource that manages an address, or nil.
 func (e *Editor) Holder(ip netip.Addr) *cib.Element {
 	for _, top := range e.Resources.Children {
-		if ip.IsValid() && !top.Walk(func(p *cib.Element) bool { return addressOf(p) != ip }) {
+		if ip.IsValid() && hasAddress(top, ip) {
 			return top
 		}
 	}
 	return nil
+}
+
+// hasAddress does not look into primitives: the director has thousands of attributes.
+func hasAddress(e *cib.Element, ip netip.Addr) bool {
+	return addressOf(e) == ip || e.Name != "primitive" && slices.ContainsFunc(e.Children, func(c *cib.Element) bool { return hasAddress(c, ip) })
 }
 
 // Addresses returns all addresses that resources manage.

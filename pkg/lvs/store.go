@@ -116,10 +116,12 @@ func (s *Setup) take(name, value string) {
 		return
 	}
 	name, key, _ := strings.Cut(name, ".")
-	if s.Find(name) == nil {
+	v := s.Find(name)
+	if v == nil {
 		s.Services = append(s.Services, Service{Name: name, Settings: map[string]string{}})
+		v = &s.Services[len(s.Services)-1]
 	}
-	switch v := s.Find(name); {
+	switch {
 	case strings.HasPrefix(key, "real."):
 		v.Reals = append(v.Reals, value)
 	case strings.HasPrefix(key, "check."):

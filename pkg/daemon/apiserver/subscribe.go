@@ -8,11 +8,15 @@ import (
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/sys/cputime"
 )
 
 // peerPoll is how often a subscription looks at the status of the nodes, which
 // changes on the goroutines of the membership layer.
 const peerPoll = 200 * time.Millisecond
+
+// followShare keeps the work for one client to that part of the time, while a large cluster changes.
+const followShare = 10
 
 // reauthorizeEvery is how long a revoked account keeps a connection on which nothing is sent.
 const reauthorizeEvery = time.Second
@@ -40,13 +44,17 @@ func (s *Server) follow(ctx context.Context, peer Caller, req *client.Request, r
 			if poll != nil && view.Nodes {
 				peers = s.node.Peers()
 			}
-			if r := sent.update(cmp.Or(view.Root, root), peers, poll != nil); r != nil {
+			var r *client.Response
+			cost := cputime.Of(func() { r = sent.update(cmp.Or(view.Root, root), peers, poll != nil) })
+			earliest := time.Now().Add(followShare * cost)
+			if r != nil {
 				if err := reply(r); err != nil {
 					return err
 				}
 			}
 			select {
 			case <-news:
+				time.Sleep(time.Until(earliest))
 				root, news = s.node.Document()
 				polled = false
 			case <-reauthorize:
