@@ -116,8 +116,10 @@ func (s *Setup) take(name, value string) {
 		return
 	}
 	name, key, _ := strings.Cut(name, ".")
-	v := s.Find(name)
-	if v == nil {
+	var v *Service
+	if n := len(s.Services); n > 0 && s.Services[n-1].Name == name { // the pairs of a service follow each other
+		v = &s.Services[n-1]
+	} else if v = s.Find(name); v == nil {
 		s.Services = append(s.Services, Service{Name: name, Settings: map[string]string{}})
 		v = &s.Services[len(s.Services)-1]
 	}

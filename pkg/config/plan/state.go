@@ -212,8 +212,10 @@ func (k *keeper) carry(who string, old, e *cib.Element, tag string, isState func
 		changed := set
 		for _, p := range set.All("nvpair") {
 			name := p.Get("name")
+			if k.declared || !isState(name) {
+				continue
+			}
 			switch was := pairNamed(old, tag, name); {
-			case k.declared || !isState(name):
 			case was == nil:
 				changed = changed.WithReplaced(p, nil)
 				k.release(p)

@@ -50,6 +50,7 @@ func (k *keeper) resources(old map[string]*cib.Element, e *cib.Element, ids map[
 
 // drains keeps the real servers that were drained out of service, and the others in it.
 func (k *keeper) drains(old, director *cib.Element) *cib.Element {
+	former := formerServers(old)
 	for _, set := range director.All("meta_attributes") {
 		changed := set
 		for _, p := range set.All("nvpair") {
@@ -58,7 +59,7 @@ func (k *keeper) drains(old, director *cib.Element) *cib.Element {
 			if err != nil || !strings.Contains(name, ".real.") || k.declared && server.Drained {
 				continue
 			}
-			was := formerServer(old, name, server)
+			was := former.of(name, server)
 			if server.Drained != was.Drained {
 				server.Drained = was.Drained
 				changed = changed.WithReplaced(p, p.WithAttr("value", server.String()))
@@ -70,19 +71,38 @@ func (k *keeper) drains(old, director *cib.Element) *cib.Element {
 	return director
 }
 
-// formerServer returns what a real server was in the old director. Its name has its port, which
-// changes with that of the service; then a drained server with its address or host name stands for it.
-func formerServer(old *cib.Element, name string, server lvs.Real) (was lvs.Real) {
-	if p := pairNamed(old, "meta_attributes", name); p != nil {
-		was, _ = lvs.ParseReal(valueOf(p)) // what cannot be read is not drained
-		return was
-	}
-	service, _, _ := strings.Cut(name, ".real.")
-	for _, set := range plainSets(old, "meta_attributes") {
+// servers are the real servers of a director, by the names of their attributes.
+type servers struct {
+	named map[string]lvs.Real
+	// drained has those of each service that are drained.
+	drained map[string][]lvs.Real
+}
+
+func formerServers(director *cib.Element) servers {
+	s := servers{map[string]lvs.Real{}, map[string][]lvs.Real{}}
+	for _, set := range plainSets(director, "meta_attributes") {
 		for _, p := range set.All("nvpair") {
-			if r, err := lvs.ParseReal(valueOf(p)); err == nil && strings.HasPrefix(p.Get("name"), service+".real.") && (r.Addr.Addr() == server.Addr.Addr() || r.Host() == server.Host()) && r.Drained {
-				return r
+			service, _, isServer := strings.Cut(p.Get("name"), ".real.")
+			if _, twice := s.named[p.Get("name")]; twice || !isServer {
+				continue
 			}
+			r, err := lvs.ParseReal(valueOf(p)) // what cannot be read is not drained
+			if s.named[p.Get("name")] = r; err == nil && r.Drained {
+				s.drained[service] = append(s.drained[service], r)
+			}
+		}
+	}
+	return s
+}
+
+// of returns what a real server was. Its name has its port, which changes with that of the
+// service; then a drained server with its address or host name stands for it.
+func (s servers) of(name string, server lvs.Real) lvs.Real {
+	was, known := s.named[name]
+	service, _, _ := strings.Cut(name, ".real.")
+	for _, r := range s.drained[service] {
+		if !known && (r.Addr.Addr() == server.Addr.Addr() || r.Host() == server.Host()) {
+			return r
 		}
 	}
 	return was

@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/pkg/config/diag"
 	"github.com/quorate/quorate/pkg/config/plan"
 	"github.com/quorate/quorate/pkg/edit"
+	"github.com/quorate/quorate/pkg/lvs"
 	"github.com/quorate/quorate/pkg/lvs/ldirectord"
 	"github.com/quorate/quorate/pkg/postgres/definition"
 )
@@ -44,7 +45,9 @@ type builder struct {
 	// live gives the nodes, and the names of what is generated. With offline it is made up.
 	live    *cib.Element
 	offline bool
-	known   *edit.Index // of live
+	// known and stored are the resources and the virtual services of live; built are the services of the file.
+	known         *edit.Index
+	stored, built lvs.Setup
 	// types has the full name of each agent that the file names by its type alone.
 	types map[string]string
 	// newNames names the addresses of virtual services, and chooses their sync id, as a new cluster would.
@@ -156,7 +159,7 @@ func appendTo(root *cib.Element, name string, list ...*cib.Element) *cib.Element
 
 // build returns the document that the file describes, without state and with the references to secrets.
 func (b *builder) build() *cib.Element {
-	b.known = edit.NewIndex(b.live)
+	b.known, b.stored = edit.NewIndex(b.live), lvs.Stored(b.live)
 	root := cib.Empty("")
 	root.Attrs = b.live.Attrs // not published yet
 	root = appendTo(b.settings(root), "nodes", b.nodes()...)

@@ -14,8 +14,7 @@ func (b *builder) resolveServers(s *lvs.Service) error {
 			b.lookup = imaginedHosts()
 		}
 	}
-	stored := lvs.Stored(b.live)
-	notes, err := s.Resolve(stored.Find(s.Name), b.lookup)
+	notes, err := s.Resolve(b.stored.Find(s.Name), b.lookup)
 	b.Kept = append(b.Kept, notes...)
 	return err
 }

@@ -57,6 +57,7 @@ func (b *builder) resources(root *cib.Element) *cib.Element {
 		b.fail(0, "checks", err)
 		return root
 	}
+	b.built = lvs.Stored(root)
 	entries = b.resolveNames(draft, root, entries)
 	for _, e := range entries {
 		b.relate(draft, root, e)
@@ -219,9 +220,8 @@ func (b *builder) operations(e entry) *cib.Element {
 }
 
 // addressOf returns the id of the resource that has the address of a virtual service, or else name itself.
-func addressOf(root *cib.Element, name string) string {
-	setup := lvs.Stored(root)
-	if s := setup.Find(name); s != nil {
+func (b *builder) addressOf(root *cib.Element, name string) string {
+	if s := b.built.Find(name); s != nil {
 		virtual, _ := s.Floating()
 		if top := lvs.NewEditor(root).Holder(virtual); top != nil {
 			return top.ID()
@@ -235,7 +235,7 @@ func (b *builder) resourceNamed(root *cib.Element, name string) string {
 	if _, defined := b.lines[name]; defined || b.top.get("lvs").get(name) == nil {
 		return name
 	}
-	return addressOf(root, name)
+	return b.addressOf(root, name)
 }
 
 // resolveNames adds the entries that virtual services make for their addresses, and drops those
@@ -246,12 +246,11 @@ func (b *builder) resolveNames(draft *edit.Draft, root *cib.Element, entries []e
 		if len(v.fields) == 0 {
 			continue
 		}
-		setup := lvs.Stored(root)
-		if virtual, _ := setup.Find(f.name).Floating(); !virtual.IsValid() {
+		if virtual, _ := b.built.Find(f.name).Floating(); !virtual.IsValid() {
 			b.add(v.fields[0].line, "leave it out", "%s is for a floating address, and %s has none", v.fields[0].name, f.name)
 			continue
 		}
-		out = append(out, entry{field: field{addressOf(root, f.name), f.line, v}, section: "lvs"})
+		out = append(out, entry{field: field{b.addressOf(root, f.name), f.line, v}, section: "lvs"})
 	}
 	for _, e := range entries {
 		if e.get("element") != nil {

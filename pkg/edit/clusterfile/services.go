@@ -79,7 +79,7 @@ func (b *builder) setup() (setup lvs.Setup) {
 	}
 	// The cluster keeps the number that it has chosen.
 	if setup.Sync = shared["sync"].str(); !b.newNames {
-		setup.SyncID = lvs.Stored(b.live).SyncID
+		setup.SyncID = b.stored.SyncID
 	}
 	if v := shared["sync-id"]; v != nil {
 		if setup.SyncID, _ = strconv.Atoi(v.text); setup.SyncID < 1 || setup.SyncID > 255 {
@@ -132,7 +132,7 @@ func (b *builder) services(root *cib.Element) *cib.Element {
 // inClustersOrder puts the virtual services in the order that the cluster has them in, which decides which of two addresses follows the other.
 func (b *builder) inClustersOrder(root *cib.Element) (*cib.Element, error) {
 	var known []string
-	for _, s := range lvs.Stored(b.live).Services {
+	for _, s := range b.stored.Services {
 		known = append(known, s.Name)
 	}
 	setup := lvs.Stored(root)

@@ -24,7 +24,7 @@ func AwaitProbes(ctx context.Context, runDir string) {
 		return
 	}
 	defer c.Close()
-	for quiet := 0; quiet < settleLooks; {
+	for quiet := 0; ; {
 		look := time.Now()
 		st, err := c.Status(ctx)
 		if err != nil || !st.View.Quorum {
@@ -41,6 +41,9 @@ func AwaitProbes(ctx context.Context, runDir string) {
 		joining := slices.ContainsFunc(res.Nodes(), func(n pengine.Node) bool { return st.View.Has(n.Name()) && !n.Online() })
 		if quiet++; joining || len(unjoined(st))+len(dueProbes(res, st.View.Has)) > 0 {
 			quiet = 0
+		}
+		if quiet == settleLooks {
+			return
 		}
 		time.Sleep(max(pollEvery, 2*time.Since(look)))
 	}

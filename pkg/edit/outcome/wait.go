@@ -57,8 +57,13 @@ func (w Watch) Await(ctx context.Context, c *client.Client, p *edit.Proposal) (*
 	journal := edit.NewJournal(p, ids)
 	fresh := map[health.Failure]bool{}
 	var failures map[string][]health.Failure
+	// A change that sets nothing in motion has no results to wait for, only the DC's word that it is idle.
+	acts := w.Partial || len(p.Requests) > 0 || p.Plan != nil && len(edit.Outstanding(p.Plan.Result, ids)) > 0
+	if !acts {
+		AwaitStarts(ctx, c)
+	}
 	lastBusy := begun
-	for quiet := 0; quiet < settleLooks; {
+	for quiet := 0; ; {
 		look := time.Now()
 		root, err := c.Document(ctx)
 		if err != nil {
@@ -74,6 +79,7 @@ func (w Watch) Await(ctx context.Context, c *client.Client, p *edit.Proposal) (*
 		}
 		for _, op := range journal.Read(root) {
 			progress(op.String())
+			acts = true
 		}
 		failures = health.Failures(res)
 		for id := range ids {
@@ -112,6 +118,7 @@ func (w Watch) Await(ctx context.Context, c *client.Client, p *edit.Proposal) (*
 				}
 			}
 		}
+		acts = acts || len(ops)+len(fresh) > 0
 		if !p.Arrived(root, before, failures) {
 			ops = append(ops, "the change to reach this node")
 		}
@@ -138,6 +145,9 @@ func (w Watch) Await(ctx context.Context, c *client.Client, p *edit.Proposal) (*
 			if quiet = 0; time.Since(lastPrint) > progressEvery {
 				progress(fmt.Sprintf("waiting for %s (%s)", ops[0], health.Age(time.Since(begun))))
 			}
+		}
+		if quiet == settleLooks || quiet > 0 && !acts {
+			break
 		}
 		time.Sleep(max(pollEvery, 2*time.Since(look))) // a large document costs the daemon too
 	}
@@ -228,7 +238,7 @@ const startsShow = 1300 * time.Millisecond
 // that would take their resources for stopped.
 func AwaitStarts(ctx context.Context, c *client.Client) {
 	for begun := time.Now(); busy(ctx, c) != nil && time.Since(begun) < startsShow; {
-		time.Sleep(pollEvery)
+		time.Sleep(time.Millisecond + time.Since(begun)/10) // most transitions are over in a moment
 	}
 }
 

@@ -34,31 +34,43 @@ type live struct {
 	figures map[string]float64
 }
 
-// bothSides measures each binary in a cluster of its own, and reports the ratios too.
-func bothSides(b *testing.B, s setting, measure func(l *live)) {
+// onCluster measures a binary in a cluster of its own.
+func onCluster(b *testing.B, name, binary string, s setting, measure func(l *live)) {
+	needBinary(b)
+	b.Run(name, func(b *testing.B) {
+		c := &campaign{Options: Options{Binary: binary, Out: io.Discard}, rnd: rand.New(rand.NewPCG(1, 1))}
+		k, err := c.newCluster(b.Context(), s)
+		l := &live{k, b, b.Context(), map[string]float64{}}
+		l.check(err)
+		defer k.close(false)
+		_, err = k.whole(l.ctx, k.names...)
+		l.check(cmp.Or(err, k.settled(l.ctx)))
+		measure(l)
+	})
+}
+
+func needBinary(b *testing.B) {
 	if *benchBinary == "" {
 		b.Skip("-binary does not name the program to measure")
 	}
+}
+
+// bothSides measures each binary, and reports the ratios too.
+func bothSides(b *testing.B, s setting, measure func(l *live)) {
+	needBinary(b)
 	baseline, err := *benchBaseline, error(nil)
 	if baseline == "" {
 		if baseline, err = released.Last.Binary(b.Context()); err != nil {
 			b.Fatal(err)
 		}
 	}
-	side := func(name, binary string, base map[string]float64) map[string]float64 {
-		figures := map[string]float64{}
-		b.Run(name, func(b *testing.B) {
-			c := &campaign{Options: Options{Binary: binary, Out: io.Discard}, rnd: rand.New(rand.NewPCG(1, 1))}
-			k, err := c.newCluster(b.Context(), s)
-			l := &live{k, b, b.Context(), figures}
-			l.check(err)
-			defer k.close(false)
-			_, err = k.whole(l.ctx, k.names...)
-			l.check(cmp.Or(err, k.settled(l.ctx)))
+	side := func(name, binary string, base map[string]float64) (figures map[string]float64) {
+		onCluster(b, name, binary, s, func(l *live) {
 			measure(l)
+			figures = l.figures
 			for unit, v := range figures {
-				if b.ReportMetric(v, unit); base[unit] > 0 {
-					b.ReportMetric(v/base[unit], unit+"/release")
+				if l.b.ReportMetric(v, unit); base[unit] > 0 {
+					l.b.ReportMetric(v/base[unit], unit+"/release")
 				}
 			}
 		})
@@ -138,8 +150,12 @@ func (l *live) megabytes(node string) float64 {
 	return float64(u.RSS) / (1 << 20)
 }
 
+func largeSetting() setting {
+	return setting{nodes: 3, keepalive: "1", deadtime: "10", media: "ucast", resource: true, directives: "realtime off\n", patience: 15 * time.Minute}
+}
+
 func BenchmarkLiveScale(b *testing.B) {
-	s := setting{nodes: 3, keepalive: "1", deadtime: "10", media: "ucast", resource: true, directives: "realtime off\n", patience: 15 * time.Minute}
+	s := largeSetting()
 	for _, n := range []int{100, 500, 1000, 4000, 5000} {
 		b.Run(strconv.Itoa(n), func(b *testing.B) {
 			bothSides(b, s, func(l *live) {
