@@ -42,11 +42,13 @@ func (b *bus) whyDown(ctx context.Context, op *lrmcore.Op, unit, what string) st
 	defer cancel()
 	service, _ := b.service(ctx, unit, "Result", "ExecMainStatus") // the failure counts without its details
 	how := howEnded(service)
-	if said := b.lastWords(ctx, op, unit); said != "" {
-		return fmt.Sprintf("%s (%s: %s)", said, unit, cmp.Or(how, what))
-	}
-	if how != "" {
-		return fmt.Sprintf("%s; see journalctl -u %s", how, unit)
+	switch said := b.lastWords(ctx, op, unit); {
+	case said != "" && how != "":
+		return said + " (" + how + ")"
+	case said != "":
+		return said
+	case how != "":
+		return how + "; see journalctl -u " + unit
 	}
 	return fmt.Sprintf("%s %s; see journalctl -u %[1]s", unit, what)
 }
