@@ -2,6 +2,7 @@ package ccm
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/ccm/agree"
@@ -39,6 +40,9 @@ type View struct {
 	// Members are sorted by name. Without quorum they are the nodes this node
 	// hears, itself included, and nothing is agreed.
 	Members []Member
+	// Absent are the Members that have been silent for address_deadtime, and not yet for deadtime. They take no
+	// part in this view. Their quick addresses may move, and all else counts as running there.
+	Absent []string `json:",omitempty"`
 	// Lost are the voters outside the view, sorted.
 	Lost   []string
 	Quorum bool
@@ -65,6 +69,14 @@ type View struct {
 	LastView map[string]uint64 `json:"-"`
 	// Machines is that of [agree.View].
 	Machines map[string]uint32 `json:"-"`
+}
+
+// Present returns the members that are not absent.
+func (v View) Present() []Member {
+	if len(v.Absent) == 0 {
+		return v.Members
+	}
+	return slices.DeleteFunc(slices.Clone(v.Members), func(m Member) bool { return slices.Contains(v.Absent, m.Name) })
 }
 
 // Has reports whether the node is a member.

@@ -216,7 +216,7 @@ func (n *Node) exclusion() string {
 func ViewOf(v agree.View) View {
 	arbiter := func(name string) bool { return slices.Contains(v.Arbiters, name) }
 	out := View{Instance: Instance(v.Ballot), Quorum: v.Quorum, DC: v.DC, Event: v.Event, Reason: v.Reason, Cause: v.Cause, Arbiters: v.Arbiters, Apart: v.Apart, ExpiredFor: v.ExpiredFor, LastView: v.LastView, Machines: v.Machines,
-		Lost: slices.DeleteFunc(slices.Clone(v.Lost), arbiter)}
+		Lost: slices.DeleteFunc(slices.Clone(v.Lost), arbiter), Absent: slices.DeleteFunc(slices.Clone(v.Absent), arbiter)}
 	for _, x := range v.Members {
 		if m := (Member{Name: x.Name, Incarnation: x.Incarnation, BornOn: x.BornOn}); arbiter(x.Name) {
 			out.PresentArbiters = append(out.PresentArbiters, m)

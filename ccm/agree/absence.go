@@ -54,7 +54,7 @@ func (m *Machine) expiredFor(lost []string) map[string]time.Duration {
 		}
 		slices.Sort(spans)
 		for _, span := range slices.Backward(spans) {
-			if span > 0 && !m.holds(func(n string) bool { return m.young(n, x, m.now-span) }) {
+			if span > 0 && !m.holds(func(n string) bool { return m.now-span < m.oldAt(nil, n, x) }) {
 				out[x] = time.Duration(span)
 				break
 			}

@@ -31,11 +31,12 @@ func (m *Machine) detect() {
 			continue
 		}
 		m.wake(p.heard + m.deadtimeOf(p))
+		m.detectQuiet(p)
 	}
 }
 
 func (m *Machine) dead(p *peer, why string) {
-	p.alive, p.row, p.open = false, 0, Ballot{}
+	p.alive, p.quiet, p.row, p.open = false, false, 0, Ballot{}
 	m.beatNow, m.targetOK = true, false
 	m.event(PeerEvent{Name: p.name, Incarnation: p.inc, Alive: false, Reason: why})
 }
@@ -54,6 +55,7 @@ func (m *Machine) onBeat(p *peer, b *Beat, at int64) {
 		m.repeatStake()
 		m.event(PeerEvent{Name: p.name, Incarnation: p.inc, Alive: true, Reason: "beats"})
 	}
+	m.endQuiet(p, at)
 	if p.beaten {
 		p.pace.note(b.Sent - p.sent)
 	}
@@ -146,7 +148,7 @@ func (m *Machine) settleBeat() {
 		if m.now >= m.nextBeat {
 			m.nextBeat = max(m.nextBeat+m.t.k, m.now+m.t.k/2)
 		}
-		b := &Beat{Sent: m.now, Row: m.rowNames(), Mask: m.row(), Seed: m.seedDigest, Promised: m.promised, Stamped: m.stampedHere(), Disk: m.announcedStore(), Config: m.cfg.ConfigDigest, Unfit: m.unfit, List: m.ownList, Free: m.cfg.Autojoin, Routine: routine}
+		b := &Beat{Sent: m.now, Row: m.rowNames(), Mask: m.ballotRow(), Seed: m.seedDigest, Promised: m.promised, Stamped: m.stampedHere(), Disk: m.announcedStore(), Config: m.cfg.ConfigDigest, Unfit: m.unfit, List: m.ownList, Free: m.cfg.Autojoin, Routine: routine}
 		if m.leads() {
 			b.Open = m.round.ballot
 		}
@@ -183,7 +185,7 @@ const maxRowBytes = 700
 // rowNames is the row for a beat, or nothing if it does not fit: then only
 // nodes with an equal list of nodes understand the row.
 func (m *Machine) rowNames() []string {
-	names := m.list(m.row())
+	names := m.list(m.ballotRow())
 	size := 0
 	for _, n := range names {
 		size += len(n) + 1

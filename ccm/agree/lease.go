@@ -1,6 +1,7 @@
 package agree
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 )
@@ -101,12 +102,13 @@ func (m *Machine) MayStart(now int64, b Ballot) error {
 	if b.IsZero() || !bound || b != m.inst || m.leaving != nil {
 		return fmt.Errorf("commanded in view %v, this node has promised %v and installed %v: %w", b, m.promised, m.inst, ErrStale)
 	}
-	if !m.leaseValid() {
-		return fmt.Errorf("no quorum has confirmed this node for %d ms: %w", m.t.l/1e6, ErrLease)
+	l := cmp.Or(int64(m.cfg.Timing.Quick.Lease), m.t.l) // the shortest lease
+	if !m.leaseValid() || m.now >= m.base+l {
+		return fmt.Errorf("no quorum has confirmed this node for %d ms: %w", l/1e6, ErrLease)
 	}
 	// Sent is at least now - L + 1: "younger than L".
 	in := func(n string) bool {
-		return n == m.cfg.Self || m.echoedIn(n, m.now-m.t.l+1, b) || m.planted(PlantAnyBallot) && m.echoed(n, m.now-m.t.l+1)
+		return n == m.cfg.Self || m.echoedIn(n, m.now-l+1, b) || m.planted(PlantAnyBallot) && m.echoed(n, m.now-l+1)
 	}
 	if !m.has(in) {
 		return fmt.Errorf("not confirmed in view %v: %s: %w", b, m.sentence(in), ErrLease)
@@ -126,7 +128,7 @@ type check struct {
 // Certify asks which nodes outside the view b have provably let go. The
 // [CheckEvent] comes when all of them have, which is at most one takeover time
 // after the view opened, and answers for one decision; or with [ErrStale] when
-// the view is lost.
+// the view is lost. Of an absent member it proves only that its quick addresses are gone.
 func (m *Machine) Certify(now int64, token uint64, b Ballot) {
 	m.advance(now)
 	m.checks = append(m.checks, &check{token: token, ballot: b})
@@ -159,7 +161,7 @@ func (m *Machine) answer(c *check) bool {
 	}
 	if !c.sent {
 		for _, x := range lost {
-			if at, ok := m.looksExpired(x); !ok {
+			if at, ok := m.looksExpired(c, x); !ok {
 				m.wake(at)
 				return false
 			}
@@ -170,7 +172,7 @@ func (m *Machine) answer(c *check) bool {
 		lost = nil
 	}
 	for _, x := range lost {
-		if !m.expired(x, c.tau) {
+		if !m.expired(c, x) {
 			return false
 		}
 	}
@@ -223,13 +225,6 @@ func (m *Machine) age(member, x string) int64 {
 	return age
 }
 
-// young reports whether the member's last echo to x may still hold a lease of
-// x at the time at.
-func (m *Machine) young(member, x string, at int64) bool {
-	age := m.age(member, x)
-	return age < Never && age+(at-m.round.gotAt[member]) < m.t.t
-}
-
 // holds reports whether the voters for which young is true, with all outside
 // the view, could still confirm a lease of a node outside (rule 29).
 func (m *Machine) holds(young func(member string) bool) bool {
@@ -246,14 +241,13 @@ func (m *Machine) holds(young func(member string) bool) bool {
 
 // looksExpired reports whether x looks expired by the ages that came with the
 // promises; otherwise when to look again.
-func (m *Machine) looksExpired(x string) (int64, bool) {
-	if !m.holds(func(n string) bool { return m.young(n, x, m.now) }) {
+func (m *Machine) looksExpired(c *check, x string) (int64, bool) {
+	if !m.holds(func(n string) bool { return m.now < m.oldAt(c, n, x) }) {
 		return 0, true
 	}
 	at := m.now + m.t.k
 	for _, y := range m.round.members {
-		age := m.age(y.Name, x)
-		if end := m.round.gotAt[y.Name] + m.t.t - age; age < Never && end > m.now {
+		if end := m.oldAt(c, y.Name, x); end > m.now {
 			at = min(at, end)
 		}
 	}
@@ -263,8 +257,8 @@ func (m *Machine) looksExpired(x string) (int64, bool) {
 // expired reports whether x is expired: as above at tau, and everybody counted
 // on has echoed a beat sent since with the own ballot, so that it has promised
 // nothing later that could have revived x.
-func (m *Machine) expired(x string, tau int64) bool {
+func (m *Machine) expired(c *check, x string) bool {
 	return !m.holds(func(n string) bool {
-		return m.young(n, x, tau) || n != m.cfg.Self && !m.echoedIn(n, tau, m.joined)
+		return c.tau < m.oldAt(c, n, x) || n != m.cfg.Self && !m.echoedIn(n, c.tau, m.joined)
 	})
 }

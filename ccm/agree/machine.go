@@ -122,6 +122,10 @@ type peer struct {
 	extended    bool
 	resumed     int64 // when it was last heard after it had been silent
 	pace        pace
+	// quiet: it is alive, but too long silent for a ballot (rule 36); back is when that last ended.
+	// sparedUntil postpones it once, after this node was late itself.
+	quiet             bool
+	back, sparedUntil int64
 	// The last beat.
 	sent                    int64
 	row                     uint64
@@ -449,6 +453,9 @@ func (m *Machine) spare() {
 	for _, p := range m.order {
 		if grace := m.now - m.deadtimeOf(p) + min(5*m.intervalOf(p), m.deadtimeOf(p))/2; p.alive && !p.extended && p.heard < grace {
 			p.heard, p.extended = grace, true
+		}
+		if p.sparedUntil == 0 {
+			p.sparedUntil = m.now + 5*m.intervalOf(p)/2
 		}
 	}
 	m.due = 0

@@ -50,6 +50,10 @@ const (
 	PlantOwnTimers
 	// PlantNewestName: the newest incarnation has the name, on whatever machine (rule 33).
 	PlantNewestName
+	// PlantQuickAtOnce: the quick addresses of an absent member move as soon as the view is open (rule 36).
+	PlantQuickAtOnce
+	// PlantNoAbsence: a node that is left out of a ballot is lost at once (rule 36).
+	PlantNoAbsence
 )
 
 func (m *Machine) planted(p Plant) bool { return m.cfg.Plant&p != 0 }

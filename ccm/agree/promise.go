@@ -28,6 +28,7 @@ func (m *Machine) promise() *Promise {
 			p.Ages[x.name] = m.echoAge(x)
 		}
 	}
+	m.addPlainAges(p.Ages)
 	return p
 }
 
@@ -92,7 +93,7 @@ func (m *Machine) settleHeld() {
 // defersTo reports whether a node without a view takes a proposal that conflicts with its target, because the
 // proposer knows the voters better. Ranking sets by outdated votes, it would otherwise block every view (rule 17).
 func (m *Machine) defersTo(h heldPropose) bool {
-	p, target, row := m.peers[h.p.Ballot.Proposer], m.target(), m.row()
+	p, target, row := m.peers[h.p.Ballot.Proposer], m.target(), m.ballotRow()
 	if m.view.Event != EventInvalid || p == nil || p.bit&target == 0 {
 		return false
 	}

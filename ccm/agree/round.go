@@ -86,14 +86,14 @@ func (m *Machine) arriving(set uint64) bool {
 	if set != m.everyone() {
 		end = m.start + m.t.k + m.t.k/4
 	}
-	if set != m.row() {
+	if set != m.ballotRow() {
 		for _, p := range m.order {
 			if p.alive {
-				end = max(end, p.since+m.t.k/4)
+				end = max(end, max(p.since, p.back)+m.t.k/4)
 			}
 		}
 	}
-	end = max(end, m.restartsOutside(set))
+	end = max(end, m.restartsOutside(set), m.outageEnds(set))
 	m.wake(end)
 	return m.now < end
 }
@@ -151,7 +151,7 @@ func (m *Machine) content(ms []Member) bool {
 			m.wake(r.since + m.roundTime())
 			return m.now < r.since+m.roundTime()
 		}
-		return !m.strayed() && !m.lagging()
+		return !m.strayed() && !m.lagging() && !m.absenceOver()
 	}
 	if m.joined.Proposer == m.cfg.Self {
 		return false // given up
@@ -255,7 +255,7 @@ func (m *Machine) propose(ms []Member) {
 }
 
 func (m *Machine) proposal() *Propose {
-	return &Propose{Ballot: m.round.ballot, Members: m.round.members, Row: m.list(m.row())}
+	return &Propose{Ballot: m.round.ballot, Members: m.round.members, Row: m.list(m.ballotRow())}
 }
 
 // bind persists a promise and joins it. From here on nothing below is

@@ -65,7 +65,7 @@ func (m *Machine) takeStake(p *peer, e *Echo) {
 }
 
 // fading reports whether a peer has probably crashed, and others have only noticed that sooner.
-func (m *Machine) fading(p *peer) bool { return m.now-p.heard > m.deadtimeOf(p)/4*3 }
+func (m *Machine) fading(p *peer) bool { return m.now-p.heard > m.patienceFor(p)/4*3 }
 
 // stakes are the peers that are worth most and least in a view. An arbiter is worth less than
 // an idle node, which would be fenced if it were left out.

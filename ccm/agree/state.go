@@ -49,7 +49,7 @@ type Meta struct {
 	// Prior, if not nil, is V before a change of names or weights that is not
 	// settled: until it is, what needs a quorum needs one of both (rule 23).
 	Prior Voters
-	// Born has the members of the last opened view.
+	// Born has the members of the last opened view, the absent ones too.
 	Born map[string]Birth
 	// Requests holds the last request ids, oldest first.
 	Requests []Request

@@ -48,6 +48,11 @@ func (m *Machine) adopt(s *Snapshot) {
 			born[x.Name] = Birth{Incarnation: x.Incarnation, Number: r.ballot.Number}
 		}
 	}
+	for name, b := range m.rep.meta.Born {
+		if !hasMember(r.members, name) && m.staysMember(name) && !m.planted(PlantNoAbsence) {
+			born[name] = b
+		}
+	}
 	m.rep.meta.Born = born
 	// This half goes on alone from here. A mark of the absent one came with its state,
 	// when the halves last met: kept, the two would pass for one half.

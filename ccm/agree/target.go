@@ -55,7 +55,7 @@ func (m *Machine) target() uint64 {
 				m.targetUntil = min(m.targetUntil, p.shunned)
 			}
 			if m.returning(p) {
-				m.targetUntil = min(m.targetUntil, p.since+returnBeats*m.t.k)
+				m.targetUntil = min(m.targetUntil, max(p.since, p.back)+returnBeats*m.t.k)
 			}
 		}
 	}
@@ -67,12 +67,12 @@ const returnBeats = 3
 
 // returning reports whether a node that has missed a view has only just been heard again.
 func (m *Machine) returning(p *peer) bool {
-	return p.alive && m.now < p.since+returnBeats*m.t.k && m.stampOf(p).Less(m.stampedHere())
+	return p.alive && m.now < max(p.since, p.back)+returnBeats*m.t.k && m.stampOf(p).Less(m.stampedHere())
 }
 
 // stampOf is the stamp of a peer. One in this node's last view has that, though its heartbeats may not say so yet.
 func (m *Machine) stampOf(p *peer) Ballot {
-	if born, ok := m.rep.meta.Born[p.name]; ok && born.Incarnation == p.inc && p.stamped.Less(m.stampedHere()) {
+	if born, ok := m.rep.meta.Born[p.name]; ok && born.Incarnation == p.inc && p.stamped.Less(m.stampedHere()) && !m.isAbsent(p.name) {
 		return m.stampedHere()
 	}
 	return p.stamped
@@ -82,7 +82,7 @@ func (m *Machine) findTarget() uint64 {
 	n := len(m.names)
 	rows := make([]uint64, n)
 	mutual := make([]uint64, n)
-	my := m.row()
+	my := m.ballotRow()
 	for i, name := range m.names {
 		if p := m.peers[name]; p == nil {
 			rows[i] = my

@@ -34,11 +34,28 @@ type Timing struct {
 	// Initdead is how long a starting node waits for nodes never heard before it
 	// decides without them where that needs them; at least Takeover.
 	Initdead time.Duration
+	// Quick has the periods of quick addresses. It is zero where they have those above.
+	Quick Periods
+}
+
+// Periods are the lease, the stop bound and the takeover time of a resource, as in [Timing].
+type Periods struct{ Lease, StopBound, Takeover time.Duration }
+
+// PeriodsOf returns the periods that follow from a takeover time.
+func PeriodsOf(takeover time.Duration) Periods {
+	lease := 3*(takeover/5) + between(takeover, 300*time.Millisecond)
+	return Periods{Lease: lease, StopBound: takeover - lease - marginOf(takeover), Takeover: takeover}
+}
+
+func marginOf(d time.Duration) time.Duration {
+	return max(between(d, 700*time.Millisecond), 2*time.Duration(MaxDrift*float64(d)), minMargin)
 }
 
 // TimingOptions are the user's numbers; zero means "derive it".
 type TimingOptions struct {
 	Keepalive, Deadtime, Initdead time.Duration
+	// AddressDeadtime is the takeover time of quick addresses. It counts if it is at most half of Deadtime.
+	AddressDeadtime time.Duration
 	// StopBound asks for more (or less) time to stop than deadtime leaves.
 	StopBound time.Duration
 	// Watchdog tells that a hardware or software watchdog is used.
@@ -65,14 +82,18 @@ func NewTiming(o TimingOptions) (Timing, error) {
 		return Timing{}, fmt.Errorf("deadtime %v must be more than twice keepalive %v, or one lost beat kills a node: %w", o.Deadtime, o.Keepalive, ErrTiming)
 	case o.Deadtime < minDeadtime:
 		return Timing{}, fmt.Errorf("deadtime %v is below %v, less than schedulers and disks keep to: %w", o.Deadtime, minDeadtime, ErrTiming)
+	case o.AddressDeadtime != 0 && o.AddressDeadtime < minDeadtime:
+		return Timing{}, fmt.Errorf("address_deadtime %v is below %v, less than schedulers and disks keep to: %w", o.AddressDeadtime, minDeadtime, ErrTiming)
 	}
 	d := o.Deadtime
 	t := Timing{Keepalive: o.Keepalive, Deadtime: d}
 	t.Beat = min(o.Keepalive, d/5)
 	t.EchoAge = between(d, 300*time.Millisecond)
-	t.Margin = max(between(d, 700*time.Millisecond), 2*time.Duration(MaxDrift*float64(d)), minMargin)
-	t.Lease = 3*(d/5) + t.EchoAge
-	t.StopBound = d - t.Lease - t.Margin
+	t.Margin = marginOf(d)
+	t.Lease, t.StopBound = PeriodsOf(d).Lease, PeriodsOf(d).StopBound
+	if a := o.AddressDeadtime; a > 0 && a <= d/2 {
+		t.Quick, t.Beat = PeriodsOf(a), min(t.Beat, a/5)
+	}
 	if o.StopBound > 0 {
 		t.StopBound = o.StopBound
 		t.Margin = max(t.Margin, time.Duration(2*MaxDrift*float64(t.Lease+t.StopBound)))
@@ -140,6 +161,9 @@ func defaultInitdead(d time.Duration) time.Duration {
 func (t Timing) Sentence() string {
 	s := fmt.Sprintf("Timing: beats every %v, a node is dead after %v of silence; the lease ends %v after the last beat a quorum echoed, "+
 		"everything is released %v later, others take over %v after their last echo", t.Beat, t.Deadtime, t.Lease, t.StopBound, t.Takeover)
+	if t.Quick.Takeover > 0 {
+		s += fmt.Sprintf("; addresses that no service needs move after %v", t.Quick.Takeover)
+	}
 	if t.Watchdog > 0 {
 		s += fmt.Sprintf("; the watchdog fires after %v", t.Watchdog)
 	}

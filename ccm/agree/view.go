@@ -21,6 +21,8 @@ type View struct {
 	Ballot Ballot
 	// Members are sorted by name. Without quorum they are the nodes heard.
 	Members []ViewMember
+	// Absent are those of Members that are not in the ballot, and not yet lost (rule 36).
+	Absent []string
 	// Lost are the nodes and voters outside, sorted.
 	Lost   []string
 	Quorum bool
@@ -75,7 +77,11 @@ func (m *Machine) settleView() {
 			return
 		}
 		m.viewOld, m.spoiled = false, Ballot{}
-		next = View{Ballot: m.inst, Members: m.viewMembers(m.instM), Quorum: true, DC: m.inst.Proposer, Event: EventNew}
+		next = View{Ballot: m.inst, Members: m.viewMembers(slices.Concat(m.instM, m.absentees())), Quorum: true, DC: m.inst.Proposer, Event: EventNew}
+		slices.SortFunc(next.Members, func(a, b ViewMember) int { return strings.Compare(a.Name, b.Name) })
+		for _, x := range m.absentees() {
+			next.Absent = append(next.Absent, x.Name)
+		}
 		if m.view.Quorum && m.view.Ballot == m.inst {
 			next.Event = m.view.Event
 		} else if m.view.Event == EventNotPrimary && slices.Equal(next.Members, m.view.Members) {

@@ -15,6 +15,8 @@ type StopRule struct {
 	// Address marks a floating address: force only takes it off its interface, and it
 	// can be put back.
 	Address bool
+	// Quick marks an address that another node may take over before this one is lost.
+	Quick bool
 	// Begin is when its stop is due, Force when force is used; a zero Force is never.
 	Begin, Force time.Time
 	// StopTimeout and DemoteTimeout are those of its operations. A DemoteTimeout has a
@@ -27,9 +29,9 @@ type StopPlan struct {
 	Rule func(op *Op, promoted bool) StopRule
 	// Requires returns the resources that one needs. If it is nil, the order of the starts tells.
 	Requires func(resource string) []string
-	// Moved tells that another node may have the withdrawn addresses by now: they are
+	// Addresses tells which withdrawn addresses another node may have by now: they are
 	// reported as stopped without waiting for [Core.Resume].
-	Moved bool
+	Addresses AddressFate
 }
 
 // AddressFate says what becomes of withdrawn addresses when the lease is back.
@@ -43,7 +45,13 @@ const (
 	AddressesReturn
 	// AddressesMoved reports them as stopped.
 	AddressesMoved
+	// QuickMoved reports the quick ones as stopped, and puts the others back.
+	QuickMoved
 )
+
+func (f AddressFate) moved(it *stopItem) bool {
+	return f == AddressesMoved || f == QuickMoved && it.Quick
+}
 
 // Progress is the state of a stop sequence.
 type Progress struct {
@@ -136,10 +144,7 @@ func (c *Core) StopBy(plan StopPlan, now time.Time) {
 	if c.seq == nil {
 		c.seq = &sequence{began: now}
 	}
-	c.seq.plan, c.seq.urgent, c.seq.addresses = plan, true, AddressesWait
-	if plan.Moved {
-		c.seq.addresses = AddressesMoved
-	}
+	c.seq.plan, c.seq.urgent, c.seq.addresses = plan, true, plan.Addresses
 	c.sched.limit = max(c.limit, ReleaseParallel)
 	c.withdraw(c.sched.clear(func(string) bool { return true }))
 	c.replan()
@@ -291,7 +296,7 @@ func (c *Core) advance(it *stopItem, now time.Time) {
 		}
 	case it.failure != nil && !it.forced:
 		c.giveUp(it, now)
-	case it.withdrawn && (!s.urgent && !it.begun || s.addresses == AddressesMoved):
+	case it.withdrawn && (!s.urgent && !it.begun || s.addresses.moved(it)):
 		c.settleAddress(it, now)
 	case it.own != nil:
 		if it.own.op.Name == "demote" && !it.refused && s.hurried(it) && s.reached(it.share(2, 3), now) {
@@ -409,10 +414,10 @@ func (c *Core) interrupt(it *stopItem) {
 func (c *Core) settleAddress(it *stopItem, now time.Time) {
 	switch s := c.seq; {
 	case it.own != nil && it.own.op.Name == "start":
-	case s.addresses == AddressesMoved, !c.knownToRun(it.op.Resource):
+	case s.addresses.moved(it), !c.knownToRun(it.op.Resource):
 		c.vanished(it, now)
 	case c.stopPending(it.op.Resource): // the DC is moving it: a start would come after that stop
-	case s.addresses == AddressesReturn && s.reached(it.notBefore, now):
+	case s.addresses != AddressesWait && s.reached(it.notBefore, now):
 		it.forced = false
 		c.issue(it, "start", it.StopTimeout, now)
 	}

@@ -97,6 +97,8 @@ func Query[T any](ctx context.Context, c *Client, req *Request) (answer T, err e
 type Takeover struct {
 	// After counts from its last heartbeat.
 	After time.Duration `json:"after_ns"`
+	// Addresses is the shorter time of addresses that no service needs, 0 if there is none.
+	Addresses time.Duration `json:"addresses_ns,omitempty"`
 	// Hold is how much longer the service with the latest deadline waits.
 	Hold time.Duration `json:"hold_ns,omitempty"`
 	// Unbounded tells that a service has no deadline, and waits for fencing or a confirmation.

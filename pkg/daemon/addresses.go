@@ -124,6 +124,9 @@ func (a *addresses) lifetime() (seconds int, may bool) {
 func (a *addresses) confirmed() {
 	// What is left of a lifetime reaches the deadline of an address, where whole seconds allow it.
 	rest := time.Duration(addressLifetime(a.timing, 0))*time.Second - a.timing.Lease - a.timing.StopBound
+	if a.timing.Quick.Takeover > 0 { // lifetimes follow deadtime, and need not be renewed with each of the faster heartbeats
+		rest = max(rest, min(a.timing.Keepalive, a.timing.Deadtime/5)-a.timing.Beat/2)
+	}
 	if a.any.Load() && ccm.Boottime()-a.renewed.Load() >= int64(rest) && !a.pausing() {
 		a.poke()
 	}
@@ -194,6 +197,12 @@ func (a *addresses) set(leased map[netip.Addr]bool) {
 		a.log.Warn("the deadline passed while the lifetimes of addresses were renewed: they are taken away")
 		for ip := range leased {
 			a.complain(agents.RemoveAddress(ip))
+		}
+	} else if plan := a.plan.Load(); plan != nil && a.state.QuickOver() {
+		for resource, ip := range a.held {
+			if found[ip] && plan.Terms.IsQuick(resource) && !a.serves(resource) {
+				a.complain(agents.RemoveAddress(ip))
+			}
 		}
 	}
 }
@@ -341,7 +350,7 @@ func (a *addresses) view(v ccm.View) {
 	defer a.mu.Unlock()
 	joined := ""
 	now := map[string]bool{}
-	for _, m := range v.Members {
+	for _, m := range v.Present() {
 		now[m.Name] = true
 		if a.beside != nil && !a.beside[m.Name] {
 			joined = m.Name

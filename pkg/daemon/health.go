@@ -71,7 +71,7 @@ type memberStatus struct {
 func (o *observer) addTerms(to *client.Observed) {
 	info := &o.d.info
 	to.Quorum, _ = quorumPlugins(info.conf) // the daemon has started with them
-	to.Initdead, to.Takeover = info.timing.Initdead, &client.Takeover{After: info.timing.Takeover}
+	to.Initdead, to.Takeover = info.timing.Initdead, &client.Takeover{After: info.timing.Takeover, Addresses: o.d.node.QuickTakeover()}
 	to.Takeover.Hold, to.Takeover.Unbounded = o.d.node.Holds()
 }
 

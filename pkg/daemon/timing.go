@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -101,6 +102,10 @@ func printTiming(w io.Writer, t agree.Timing) error {
 		row("watchdog", "W", t.Watchdog, "from its last pet until it fires")
 	}
 	row("takeover", "T", t.Takeover, "from the last acknowledgement until another node takes over")
+	if q := t.Quick; q.Takeover > 0 {
+		row("address lease", "", q.Lease, "L for addresses that no service needs")
+		row("address takeover", "", q.Takeover, "T for them: address_deadtime")
+	}
 	row("drift", "", t.Drift(), fmt.Sprintf("of it for clocks that differ in their rates by %g %%", agree.MaxDrift*100))
 	row("left", "", t.Slack(), "T - (L + S)(1 + drift): for timers that fire late")
 	row("pause", "", t.PauseLimit(), "L - 2k: how long a node may stand still and keep its lease")
@@ -109,7 +114,7 @@ func printTiming(w io.Writer, t agree.Timing) error {
 		return err
 	}
 	if over := lifetimeOver(t); over > 0 {
-		fmt.Fprintf(w, "An address may outlast the takeover by up to %v if daemon and guard are both gone: the kernel counts in whole seconds.\n", over)
+		fmt.Fprintf(w, "An address may outlast the takeover by up to %v if daemon and guard are both gone: its lifetime in the kernel follows deadtime, in whole seconds.\n", over)
 	}
 	if s := t.Warning(); s != "" {
 		fmt.Fprintln(w, "Warning:", s)
@@ -120,5 +125,5 @@ func printTiming(w io.Writer, t agree.Timing) error {
 // lifetimeOver is by how much an address may outlast the takeover when daemon
 // and guard are gone, 0: not at all.
 func lifetimeOver(t agree.Timing) time.Duration {
-	return max(0, time.Duration(addressLifetime(t, 0))*time.Second+kernelSlack+t.EchoAge-t.Takeover)
+	return max(0, time.Duration(addressLifetime(t, 0))*time.Second+kernelSlack+t.EchoAge-cmp.Or(t.Quick.Takeover, t.Takeover))
 }

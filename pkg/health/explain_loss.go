@@ -47,6 +47,9 @@ func (a *Fate) waiting(t *client.Takeover) []string {
 		return []string{"the others first wait for its deadline or its fencing; how long is not known from here, see quorate timing"}
 	}
 	out := []string{fmt.Sprintf("the others take over %s after its last heartbeat", rounded(t.After))}
+	if t.Addresses > 0 {
+		out = append(out, fmt.Sprintf("addresses that no service needs move after %s already", rounded(t.Addresses)))
+	}
 	if t.Hold > 0 {
 		out = append(out, fmt.Sprintf("services with a later deadline wait up to %s more", rounded(t.Hold)))
 	}

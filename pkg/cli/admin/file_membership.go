@@ -100,7 +100,9 @@ func (s *survey) askTimers(ctx context.Context) error {
 		}
 		var text string
 		for _, name := range adminapi.TimerNames {
-			text += name + " " + status.Parameters[name] + "\n"
+			if value := status.Parameters[name]; value != "" {
+				text += name + " " + value + "\n"
+			}
 		}
 		if text, err = (adminapi.Host{}).Rewrite(text, adminapi.Change{Voters: s.Voters}); err != nil {
 			return err

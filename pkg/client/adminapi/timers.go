@@ -11,14 +11,18 @@ import (
 )
 
 // TimerNames are the timers that can be changed in a running cluster, in their usual order.
-var TimerNames = []string{"keepalive", "warntime", "deadtime", "initdead"}
+var TimerNames = []string{"keepalive", "warntime", "deadtime", "address_deadtime", "initdead"}
 
 // Timers are values by the names of [TimerNames].
 type Timers map[string]time.Duration
 
-// TimersOf returns all timers of an ha.cf, the derived ones too.
+// TimersOf returns all timers of an ha.cf, the derived ones too, and address_deadtime if it is set.
 func TimersOf(c *hacf.Config) Timers {
-	return Timers{"keepalive": c.Keepalive, "warntime": c.Warntime, "deadtime": c.Deadtime, "initdead": c.Initdead}
+	t := Timers{"keepalive": c.Keepalive, "warntime": c.Warntime, "deadtime": c.Deadtime, "initdead": c.Initdead}
+	if c.AddressDeadtime != 0 {
+		t["address_deadtime"] = c.AddressDeadtime
+	}
+	return t
 }
 
 // Unlike returns those of t that have another value in other.
@@ -52,7 +56,7 @@ func (t Timers) String() string {
 
 // Timing returns the periods that follow from an ha.cf, or why its timers cannot work.
 func Timing(c *hacf.Config) (agree.Timing, error) {
-	return agree.NewTiming(agree.TimingOptions{Keepalive: c.Keepalive, Deadtime: c.Deadtime, Initdead: c.Initdead, Watchdog: c.Watchdog != ""})
+	return agree.NewTiming(agree.TimingOptions{Keepalive: c.Keepalive, Deadtime: c.Deadtime, AddressDeadtime: c.AddressDeadtime, Initdead: c.Initdead, Watchdog: c.Watchdog != ""})
 }
 
 func withTimers(lines []string, t Timers) []string {

@@ -41,6 +41,9 @@ type Config struct {
 	// Deadtime is the silence after which a node is dead (default 30 s). It
 	// exceeds twice Keepalive.
 	Deadtime time.Duration
+	// AddressDeadtime is the silence after which addresses move that no service
+	// needs. It is 0 if the file does not say; they then wait for Deadtime.
+	AddressDeadtime time.Duration
 	// Warntime is the interval from which a heartbeat is late (default
 	// Deadtime/2).
 	Warntime time.Duration
@@ -297,6 +300,9 @@ func (c *Config) Params() map[string]string {
 		case !set && d.Default != "":
 			out[d.Name] = d.Default
 		}
+	}
+	if c.AddressDeadtime == 0 {
+		delete(out, "address_deadtime")
 	}
 	for name, t := range map[string]time.Duration{"warntime": c.Warntime, "initdead": c.Initdead, "deadping": c.Deadping} {
 		if _, set := c.params[name]; !set { // the default follows other settings

@@ -95,6 +95,9 @@ func (c *Config) Digest() string {
 	if c.ReleaseTimeout != 0 && !c.CRM.Enabled() {
 		fmt.Fprintf(&b, "+%d", c.ReleaseTimeout.Milliseconds())
 	}
+	if c.AddressDeadtime != 0 {
+		fmt.Fprintf(&b, "/%d", c.AddressDeadtime.Milliseconds())
+	}
 	return b.String()
 }
 
@@ -104,6 +107,8 @@ func DigestDiff(a, b string) []string {
 	if a == b {
 		return nil
 	}
+	a, addressA, _ := strings.Cut(a, "/")
+	b, addressB, _ := strings.Cut(b, "/")
 	a, releaseA, _ := strings.Cut(a, "+")
 	b, releaseB, _ := strings.Cut(b, "+")
 	want := 2 + digestPart*len(sections)
@@ -116,6 +121,9 @@ func DigestDiff(a, b string) []string {
 		if a[from:from+digestPart] != b[from:from+digestPart] {
 			out = append(out, s.name)
 		}
+	}
+	if addressA != addressB {
+		out = append(out, "address_deadtime")
 	}
 	if releaseA != releaseB {
 		out = append(out, "release_timeout")

@@ -52,19 +52,20 @@ const poll = int64(20 * time.Millisecond)
 func (p *process) look(now int64, late bool) (next int64, code int) {
 	stop := p.state.Stop()
 	if now < stop && !p.watch.Pending() {
-		if p.petConfirmed(now); !p.orphaned {
+		quick := stop - p.state.p.lead.Load()
+		if p.petConfirmed(now); !p.orphaned && now < quick {
 			p.restoreLock(now)
 			// Following it gives something to go by if the journal is lost.
 			if p.state.Enforced() && !p.journal().Follow() {
 				p.held() // logs why
 			}
-			return stop, 0
+			return quick, 0
 		}
 	}
 	stopped := p.stopped.Load() // before the journal is read
 	plan, held := p.plan(), p.held()
 	v := p.watch.Look(plan, exclusion.Sight{Now: now, LeaseEnd: stop, Pulse: p.state.p.pulse.Load(), Late: late, Held: held})
-	p.enforce(&v, stop)
+	p.enforce(&v, now, stop)
 	goes := plan.Goes(held)
 	if v.Hung && !p.orphaned && p.state.Stop() == stop {
 		p.killDaemon(exclusion.Names(goes))
@@ -76,6 +77,9 @@ func (p *process) look(now int64, late bool) (next int64, code int) {
 		v.Next = min(v.Next, p.petUnconfirmed(now, v.PetUntil))
 	}
 	if !p.orphaned {
+		if now < stop { // a renewal may bring the next deadline of quick addresses at any moment
+			v.Next = min(v.Next, now+max(poll, (p.state.p.lease.Load()-p.state.p.lead.Load())/2))
+		}
 		if p.watch.Pending() {
 			v.Next = min(v.Next, now+poll)
 		}
@@ -96,9 +100,12 @@ func (p *process) look(now int64, late bool) (next int64, code int) {
 }
 
 // enforce removes addresses and kills services whose deadline has passed.
-func (p *process) enforce(v *exclusion.Verdict, leaseEnd int64) {
+func (p *process) enforce(v *exclusion.Verdict, now, leaseEnd int64) {
 	if len(v.Withdraw)+len(v.Kill) == 0 {
 		return
+	}
+	if now < leaseEnd { // only quick addresses are due, and the daemon must see a change when the rest is
+		leaseEnd--
 	}
 	p.state.p.cut.Store(leaseEnd)
 	for _, op := range v.Kill {

@@ -363,6 +363,9 @@ func (g *Guard) Instruct(in Instructions) error {
 	path := filepath.Join(g.opts.RunDir, keepName)
 	if err = writeKeep(path, b); err == nil {
 		g.told = &in
+		if w := g.pipe.Load(); in.Plan != nil && g.State.p.lead.Swap(int64(in.Plan.Lead.Deadline)) < int64(in.Plan.Lead.Deadline) && w != nil {
+			_, _ = w.Write([]byte{1}) // its next look may be too late now
+		}
 	}
 	return err
 }

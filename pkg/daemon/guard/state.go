@@ -39,6 +39,7 @@ type page struct {
 	seen   atomic.Int64 // when the guard last looked
 	ready  atomic.Int64 // the process id of the guard that has begun to look
 	want   atomic.Int64 // the guard wants a byte when a quorum confirms the lease next
+	lead   atomic.Int64 // from the deadline of quick addresses until stop
 }
 
 const (
@@ -123,6 +124,9 @@ func (s *State) Stop() int64 { return s.p.stop.Load() }
 
 // Valid reports whether the lease holds at this moment.
 func (s *State) Valid() bool { return ccm.Boottime() < s.p.stop.Load() }
+
+// QuickOver reports whether the deadline of quick addresses has passed.
+func (s *State) QuickOver() bool { return ccm.Boottime() >= s.p.stop.Load()-s.p.lead.Load() }
 
 // base returns the base of the lease: the send time of the newest beat that a
 // quorum has echoed.

@@ -128,7 +128,9 @@ func (r Running) Membership() (m Membership) {
 	first := r.Hosts[0]
 	timers := adminapi.TimersOf(meaning(first.Lines...))
 	for _, name := range adminapi.TimerNames {
-		m.Timers = append(m.Timers, edit.Pair{Name: name, Value: timers.Text(name)})
+		if _, has := timers[name]; has {
+			m.Timers = append(m.Timers, edit.Pair{Name: name, Value: timers.Text(name)})
+		}
 	}
 	m.Directives = further(first.Lines)
 	for _, name := range arbiters {

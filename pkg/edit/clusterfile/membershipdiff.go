@@ -1,6 +1,7 @@
 package clusterfile
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -47,6 +48,7 @@ func (r Running) Unmet(c adminapi.Change) (unmet adminapi.Change, lines []edit.D
 	if c.Timers != nil && differs(adminapi.PartTimers, func(h adminapi.Host) (out []edit.DiffLine) {
 		for _, name := range adminapi.TimerNames {
 			if have := h.Timers(); c.Timers.Unlike(have)[name] != 0 {
+				have = adminapi.Timers{name: cmp.Or(have[name], have["deadtime"])} // the default of address_deadtime
 				out = append(out, edit.DiffLine{Sign: "~", Text: fmt.Sprintf("timers: %s: %s -> %s", name, have.Text(name), c.Timers.Text(name))})
 			}
 		}

@@ -104,7 +104,9 @@ func (m Membership) lines(interfaceOf func(address string) string) (out []source
 	add(0, "")
 	timers := m.firstTimers()
 	for _, name := range adminapi.TimerNames {
-		add(cmp.Or(m.at["timers."+name], m.at["timers"]), name+" "+timers.Text(name))
+		if _, has := timers[name]; has {
+			add(cmp.Or(m.at["timers."+name], m.at["timers"]), name+" "+timers.Text(name))
+		}
 	}
 	add(0, "")
 	for i, line := range m.Directives { // before the links, which a udpport among them applies to

@@ -46,7 +46,7 @@ func (in inspector) hacf() *hacf.Config {
 		in.badFile(err)
 		return nil
 	}
-	if timing, err := agree.NewTiming(agree.TimingOptions{Keepalive: conf.Keepalive, Deadtime: conf.Deadtime, Initdead: conf.Initdead, Watchdog: conf.Watchdog != ""}); err != nil {
+	if timing, err := agree.NewTiming(agree.TimingOptions{Keepalive: conf.Keepalive, Deadtime: conf.Deadtime, AddressDeadtime: conf.AddressDeadtime, Initdead: conf.Initdead, Watchdog: conf.Watchdog != ""}); err != nil {
 		in.badFile(fmt.Errorf("%s: %w", conf.File, err))
 	} else if in.Status != nil {
 		in.Findings = append(in.Findings, health.LongPause(in.Name, timing, in.Status.Beats.Pause, in.Status.Beats.PauseAge)...)

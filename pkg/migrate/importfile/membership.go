@@ -28,7 +28,7 @@ func Membership(env *cli.Env, text string) (m clusterfile.Membership) {
 					m.Nodes = append(m.Nodes, clusterfile.Member{Name: node})
 				}
 			}
-		case "keepalive", "warntime", "deadtime", "initdead":
+		case "keepalive", "warntime", "deadtime", "address_deadtime", "initdead":
 			m.Timers = append(slices.DeleteFunc(m.Timers, func(p edit.Pair) bool { return p.Name == name }), edit.Pair{Name: name, Value: value})
 		case "crm", "pacemaker", "auto_failback", "nice_failback", "stonith", "stonith_host":
 			// A cluster file implies a CIB, and the import has put these settings there.

@@ -174,7 +174,8 @@ func (m *Machine) becomeDC() {
 		d.gate.since[node] = m.now.Add(-span)
 	}
 	m.recallLost()
-	for _, mem := range m.view.Members {
+	m.recallAbsent()
+	for _, mem := range m.view.Present() {
 		d.waiting[mem.Name] = true
 	}
 	m.unwait(&pengine.Graph{}) // a new view, a new plan

@@ -74,7 +74,7 @@ func (m *Machine) waitsAtGate(a *pengine.GraphAction) bool {
 	a = cmp.Or(m.dc.lateProbes[a.ID], a)
 	_, deferred := m.dc.deferred[a.ID]
 	return m.incomingAt(a) || deferred && len(m.view.Lost)+len(m.dc.unstopped) > 0 || m.awaitsUnheard(a) ||
-		takesOver(a) && (len(m.view.Lost) > 0 || m.unstoppedBefore(a).node != "" || m.stuckNeighbour(a) != "" || m.rival(a).node != "")
+		takesOver(a) && (len(m.view.Lost)+len(m.view.Absent) > 0 || m.unstoppedBefore(a).node != "" || m.stuckNeighbour(a) != "" || m.rival(a).node != "")
 }
 
 // blocker returns a function that names the node for which an action waits although all lost
@@ -232,11 +232,11 @@ func (m *Machine) noteAbsence(v ccm.View) {
 	case !v.Quorum:
 		a.quorate = a.quorate && v.Event == eventFlux
 	case a.quorate:
-		a.nodes = slices.DeleteFunc(a.nodes, v.Has)
+		a.nodes = slices.DeleteFunc(a.nodes, func(node string) bool { return v.Has(node) && !slices.Contains(v.Absent, node) })
 	case a.until.IsZero():
-		*a = absence{true, slices.Clone(v.Lost), m.now.Add(m.cfg.Initdead)}
+		*a = absence{true, slices.Concat(v.Lost, v.Absent), m.now.Add(m.cfg.Initdead)}
 	default:
-		*a = absence{true, slices.Clone(v.Lost), m.now.Add(min(m.cfg.Deadtime, m.cfg.Initdead))}
+		*a = absence{true, slices.Concat(v.Lost, v.Absent), m.now.Add(min(m.cfg.Deadtime, m.cfg.Initdead))}
 	}
 }
 

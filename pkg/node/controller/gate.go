@@ -91,6 +91,11 @@ func (m *Machine) Certified(now time.Time, in ccm.Instance, expired []string) {
 		g.expired = now
 		m.dropReleased()
 	}
+	for _, n := range m.view.Absent {
+		if gone[n] {
+			m.dropQuick(n)
+		}
+	}
 	batch, rest := g.asking, g.held
 	g.asking, g.held, g.outstanding = nil, nil, false
 	m.pass(batch, gone)
@@ -108,7 +113,7 @@ func (m *Machine) Certified(now time.Time, in ccm.Instance, expired []string) {
 // rest. A node that the membership does not count among the lost has no lease.
 func (m *Machine) pass(batch []*pengine.GraphAction, gone map[string]bool) {
 	holds := func(n string) bool { return slices.Contains(m.view.Lost, n) && !gone[n] }
-	all := !slices.ContainsFunc(m.view.Lost, holds)
+	all := !slices.ContainsFunc(m.view.Lost, holds) && !slices.ContainsFunc(m.view.Absent, func(n string) bool { return !gone[n] })
 	blocker := m.blocker()
 	for _, a := range batch {
 		switch node := blocker(a); {

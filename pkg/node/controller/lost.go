@@ -171,7 +171,7 @@ func (m *Machine) addUntold(n *nodeStatus, status map[string]*cib.Element) {
 	state, t := status[n.uname], m.terms[n.uname]
 	outdated := state == nil || m.newcomer(m.cfg.Self)
 	switch {
-	case !outdated && (m.lastStatus != nil || state.Get("in_ccm") == "false"):
+	case !outdated && (m.lastStatus != nil && !m.hearsay[n.uname] || state.Get("in_ccm") == "false"):
 		return // this node was the DC, or an earlier one has dealt with the loss
 	case m.isDown(n.uname):
 		return

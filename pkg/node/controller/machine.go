@@ -80,6 +80,8 @@ type Machine struct {
 	unshown unshownStarts
 	// lastStatus is the same as this node last had it as the DC; nil once it knows a newer one.
 	lastStatus map[string]*cib.Element
+	// hearsay are the absent members of which this DC has only the status that an earlier one had sent.
+	hearsay map[string]bool
 	// informed tells that this node has had the status of all members, and has missed no view since.
 	informed bool
 	digests  map[string]digestCache // by node

@@ -27,6 +27,9 @@ func (m *Machine) plannerInput() *cib.Element {
 		// 2. Constraints, which follow from the histories as they are now.
 		m.pinMigrations, // a half-migrated guest may run only on its target
 		m.banStrays,     // a copy that was found beside a lost owner ends
+
+		// 3. Absent members are taken out last, because the passes above look at all members.
+		m.withoutAbsent,
 	} {
 		root = pass(root)
 	}
@@ -37,6 +40,15 @@ func (m *Machine) plannerInput() *cib.Element {
 // earlier transition has left unfinished takes the place of the decision, the most urgent first: it changes what was decided from.
 func (m *Machine) graphFor(answer Decision) *pengine.Graph {
 	d, g := m.dc, answer.Graph
+	if len(m.view.Absent) > 0 { // nothing but quick addresses starts, so few of the passes apply
+		if m.rules != nil {
+			m.relax(g)
+			m.afterEdits(g)
+			m.afterRemovals(g)
+		}
+		m.onlyQuickStarts(g)
+		return g
+	}
 	if announcements := m.onlyAnnouncements(g); announcements != nil { // the target of a migration must hold the guest
 		d.finishing = true
 		return announcements

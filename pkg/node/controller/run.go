@@ -84,6 +84,7 @@ func (m *Machine) advance() {
 		if slices.ContainsFunc(d.awaited, func(key string) bool { _, flies := d.carried[key]; return !flies }) {
 			m.want("an awaited operation has ended")
 		}
+	case d.wanted == "" && len(m.view.Absent) > 0: // the rest of the plan waits for the next view
 	case d.wanted == "":
 		d.refresh.active = false
 		m.to(Idle, "I_TE_SUCCESS", "C_IPC_MESSAGE", "do_msg_route")

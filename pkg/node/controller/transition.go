@@ -49,7 +49,7 @@ func (m *Machine) endTransition() {
 		d.wanted = "transition " + strconv.Itoa(g.TransitionID) + " is incomplete"
 		d.notBefore = m.now.Add(time.Second)
 	}
-	whole := len(d.awaited) == 0 // nothing was left out of the plan
+	whole := len(d.awaited)+len(m.view.Absent) == 0 // nothing was left out of the plan
 	if !aborted && !d.finishing && whole && d.engine.Complete() || len(stuck) > 0 {
 		m.stalled(stuckSentence(stuck))
 		m.probed()

@@ -25,6 +25,9 @@ func (r *Rules) Explain(p *Plan, s Situation, id string, apart bool) []string {
 		deadline = "none is needed: it may run on several nodes at once"
 	case t.Serves:
 		deadline = "none: a node without quorum keeps it until another announces it, and takes it when nobody answers for it"
+		if p.Terms.IsQuick(id) {
+			deadline += fmt.Sprintf("; a quorum takes it over after %v (address_deadtime)", p.Terms.QuickTakeover)
+		}
 		guarantee = "not guaranteed, as " + WithoutQuorum + "=" + Serve + " asks: two nodes have it while they cannot reach each other on its network"
 	case apart && r.Fencing:
 		deadline = "none: each half of a partitioned pair has quorum, so it moves only after fencing or quorate fence confirm"
@@ -32,8 +35,13 @@ func (r *Rules) Explain(p *Plan, s Situation, id string, apart bool) []string {
 		deadline = "none: it keeps running without quorum, and moves only after fencing or quorate fence confirm"
 	case t.Deadline == 0:
 		deadline = fmt.Sprintf("none: its stop begins %v after the last contact with a quorum and has its full timeout; it moves only after fencing or quorate fence confirm", after(t.Begin))
+	case t.Address && p.Terms.IsQuick(id):
+		deadline = fmt.Sprintf("the address is removed within %v of the last contact with a quorum, and may move after %v (address_deadtime)", after(-p.Lead.Deadline), p.Terms.QuickTakeover)
 	case t.Address:
 		deadline = fmt.Sprintf("the address is removed within %v of the last contact with a quorum, and may move after %v", after(t.Deadline), s.Timing.Takeover)
+		if s.Timing.Quick.Takeover > 0 && !slices.Contains(r.Quick, id) {
+			deadline += "; address_deadtime does not apply, because it is tied to a service"
+		}
 	default:
 		deadline = fmt.Sprintf("%v after the last contact with a quorum; its stop gets %v before force is used (%s gives it longer)", after(t.Deadline), t.Force.Round(time.Millisecond), ReleaseTimeout)
 		for _, needs := range r.Requires {

@@ -31,12 +31,14 @@ type Plan struct {
 	Patience time.Duration `json:"patience"`
 	Grace    time.Duration `json:"grace"`
 	Watchdog time.Duration `json:"watchdog,omitempty"`
+	Lead     Lead          `json:"lead,omitzero"`
 }
 
 // Plan returns the plan of a node that has these terms in force.
 func (r *Rules) Plan(s Situation, t Terms) *Plan {
-	p := &Plan{Terms: Terms{Mode: t.Mode, Holds: t.Holds, ByStop: t.ByStop}, Resources: r.Resources, Requires: r.Requires, KeepShared: r.Keeps(s) != 0, Demote: r.Policy == "demote",
-		Maintenance: s.Maintenance, Bound: s.Timing.StopBound, Patience: s.Timing.Deadtime + s.Timing.Beat - s.Timing.Lease, Grace: s.Timing.Slack() / 2}
+	p := &Plan{Terms: Terms{Mode: t.Mode, Holds: t.Holds, ByStop: t.ByStop, Quick: t.Quick, QuickTakeover: t.QuickTakeover}, Resources: r.Resources, Requires: r.Requires, KeepShared: r.Keeps(s) != 0, Demote: r.Policy == "demote",
+		Maintenance: s.Maintenance, Bound: s.Timing.StopBound, Patience: s.Timing.Deadtime + s.Timing.Beat - s.Timing.Lease, Grace: s.Timing.Slack() / 2,
+		Lead: leadOf(t, s.Timing.Lease)}
 	if s.Watchdog {
 		p.Watchdog = s.Timing.Watchdog
 	}
@@ -48,6 +50,8 @@ type Times struct {
 	Keep, Address, Demote bool
 	// Serves: a daemon that works keeps it, and only the guard stops it.
 	Serves bool
+	// Quick: it is removed by the [Lead] of the plan. The times below then only apply if that has failed.
+	Quick bool
 	// Begin is when its stop is due. Force is used at Force, so that it is gone by
 	// Deadline; both are 0 where it has no deadline.
 	Begin, Force, Deadline time.Duration
@@ -68,6 +72,7 @@ func (p *Plan) Times(op *lrmcore.Op, promoted bool) Times {
 		// Only its stop can prove the release, but the terms do not make others wait longer for it.
 		t.Address, t.Begin, t.Force = false, 0, forceTime(t.Deadline)
 	}
+	t.Quick = t.Address && !t.Serves && p.Terms.IsQuick(op.Resource)
 	return t
 }
 
@@ -91,7 +96,7 @@ func (p *Plan) times(id string, address, promoted bool) Times {
 	case hold >= Unbounded:
 		t.Keep = hold > Unbounded
 	case address:
-		reserve := max(p.Bound/20, min(p.Bound/2, 100*time.Millisecond)) + time.Duration(len(p.Resources))*time.Millisecond
+		reserve := addressReserve(p.Bound, len(p.Resources))
 		if p.Watchdog > 0 {
 			reserve = max(reserve, p.Bound/3)
 		}
@@ -110,6 +115,8 @@ func (p *Plan) Keeps(resource string) bool { return p.Terms.Hold(cib.BaseID(reso
 type Occasion struct {
 	// LeaseEnd is when the lease ends or has ended; zero while it is being renewed.
 	LeaseEnd time.Time
+	// Early tells that LeaseEnd is yet to come, and only the quick addresses are due.
+	Early bool
 	// Leave, if not zero, is when the node began to stop for good: nothing waits for
 	// the lease to come back.
 	Leave time.Time
@@ -127,6 +134,11 @@ func (p *Plan) StopPlan(o Occasion) lrmcore.StopPlan {
 			r.Keep = true
 		} else if t.Deadline > 0 && !o.LeaseEnd.IsZero() {
 			r.Force = o.LeaseEnd.Add(t.Force)
+		}
+		if r.Quick = t.Quick; t.Quick && !o.LeaseEnd.IsZero() {
+			r.Keep, r.Force = false, o.LeaseEnd.Add(-p.Lead.Force)
+		} else if o.Early {
+			r.Keep, r.Demote = true, false
 		}
 		if !o.Leave.IsZero() {
 			r.Begin = o.Leave
@@ -146,7 +158,7 @@ func (p *Plan) StopPlan(o Occasion) lrmcore.StopPlan {
 func (p *Plan) Goes(held []lrmcore.Leftover) []lrmcore.Leftover {
 	return slices.DeleteFunc(slices.Clone(held), func(l lrmcore.Leftover) bool {
 		t := p.Times(&l.Op, l.Promoted)
-		return t.Keep || t.Demote && !l.Promoted && !l.InFlight
+		return t.Keep && !t.Quick || t.Demote && !l.Promoted && !l.InFlight
 	})
 }
 

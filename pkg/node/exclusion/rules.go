@@ -88,6 +88,8 @@ type Rules struct {
 	Agents map[string]Agent
 	// Epochs tell when they were edited. The caller of [Read] sets it.
 	Epochs Epochs
+	// Quick are the addresses that may have a takeover time of their own, sorted.
+	Quick []string
 	// Sole are the limits of the primitives that have one.
 	Sole map[string]Sole
 	// Varied tells that some resource is unmanaged, is [Rule.ByStop] or has a release-timeout.
@@ -185,6 +187,7 @@ func Read(root *cib.Element, node string, requires map[string][]string, now time
 	if AsksToServe(root) {
 		r.readFronts(res, here)
 	}
+	r.readQuick(res)
 	return r, nil
 }
 

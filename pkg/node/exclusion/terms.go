@@ -1,6 +1,7 @@
 package exclusion
 
 import (
+	"cmp"
 	"maps"
 	"math"
 	"slices"
@@ -43,6 +44,9 @@ type Terms struct {
 	Holds map[string]time.Duration `json:"holds,omitempty"`
 	// ByStop are the addresses that count as services, because only their stop releases them.
 	ByStop map[string]bool `json:"-"`
+	// Quick are the addresses, sorted, that are gone already by QuickTakeover if the node runs them, unless it serves them without quorum.
+	Quick         []string      `json:"quick,omitempty"`
+	QuickTakeover time.Duration `json:"quick_takeover,omitempty"`
 	// Runs are the definitions with which the node runs what it holds, for a DC that lacks its history.
 	Runs map[string]Fingerprint `json:"runs,omitempty"`
 
@@ -68,6 +72,7 @@ type Terms struct {
 // Same reports whether two terms say the same, whenever they were made.
 func (t Terms) Same(o Terms) bool {
 	return t.Mode == o.Mode && maps.Equal(t.Holds, o.Holds) && maps.Equal(t.ByStop, o.ByStop) && maps.Equal(t.Runs, o.Runs) && t.Leaving == o.Leaving && t.Left == o.Left &&
+		t.QuickTakeover == o.QuickTakeover && slices.Equal(t.Quick, o.Quick) &&
 		t.Unhurried == o.Unhurried && t.Ready == o.Ready && t.Unguarded == o.Unguarded && slices.Equal(t.Warnings, o.Warnings)
 }
 
@@ -104,6 +109,8 @@ func Stricter(a, b Terms) Terms {
 	if a.Mode == b.Mode {
 		out.Mode = a.Mode
 	}
+	out.Quick = slices.Compact(slices.Sorted(slices.Values(slices.Concat(a.Quick, b.Quick))))
+	out.QuickTakeover = min(cmp.Or(a.QuickTakeover, b.QuickTakeover), cmp.Or(b.QuickTakeover, a.QuickTakeover))
 	for _, holds := range []map[string]time.Duration{a.Holds, b.Holds} {
 		for id := range holds {
 			if hold := min(a.Hold(id, false), b.Hold(id, false)); hold > 0 {

@@ -25,6 +25,8 @@ type Situation struct {
 	Maintenance bool
 	// Unhurried asks for enough time for all stop timeouts.
 	Unhurried bool
+	// Voters is the number of nodes and arbiters.
+	Voters int
 	// Running tells the primitives that are active on the node; nil stands for all.
 	Running func(id string) bool
 }
@@ -52,6 +54,9 @@ func (r *Rules) Want(s Situation, held func() []string) Terms {
 		t.Mode = ByDeadline
 	}
 	keeps, unenforced := r.Keeps(s), t.Mode == ByDeadline && !s.Reset
+	if quick := s.Timing.Quick.Takeover; quick > 0 && keeps == 0 && len(r.Quick) > 0 && r.MovesEarly(s.Voters) {
+		t.Quick, t.QuickTakeover = r.Quick, quick
+	}
 	if keeps == 0 && !unenforced && !r.Varied && !s.Unhurried && r.Release == 0 && s.Release == 0 {
 		return t
 	}

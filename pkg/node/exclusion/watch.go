@@ -41,6 +41,9 @@ type Watch struct {
 	// missed are the resources that were there at their deadline. A lease that comes back
 	// does not excuse them: another node may have taken over.
 	missed map[string]*miss
+	// removed are the quick addresses that were withdrawn for the lease that ends at removedFor.
+	removed    map[string]bool
+	removedFor int64
 }
 
 type miss struct {
@@ -81,7 +84,11 @@ func (w *Watch) LeaseEnd(latest int64) int64 {
 }
 
 // Withdrawn notes that an address of a verdict was removed.
-func (w *Watch) Withdrawn(resource string) { w.missed[resource].resetAt = Never }
+func (w *Watch) Withdrawn(resource string) {
+	if m := w.missed[resource]; m != nil {
+		m.resetAt = Never
+	}
+}
 
 // Look decides what the guard does now.
 func (w *Watch) Look(p *Plan, s Sight) Verdict {
@@ -100,9 +107,16 @@ func (w *Watch) Look(p *Plan, s Sight) Verdict {
 	patience := int64(max(p.Bound/2, min(2*p.Bound/3, 250*time.Millisecond)))
 	before := w.missed
 	w.missed = map[string]*miss{}
+	if w.removed == nil || w.removedFor != s.LeaseEnd {
+		w.removed, w.removedFor = map[string]bool{}, s.LeaseEnd
+	}
 	for _, l := range p.Goes(s.Held) {
 		name, t := l.Op.Resource, p.Times(&l.Op, l.Promoted)
 		at := func(d time.Duration) int64 { return s.LeaseEnd + int64(d) }
+		// A quick address must not cost the services their node: nothing is killed or reset for it before the long deadline.
+		if t.Quick && l.Active && s.LeaseEnd != 0 && reached(at(-p.Lead.Deadline)) && !w.removed[name] {
+			v.Withdraw, w.removed[name] = append(v.Withdraw, l.Op), true
+		}
 		if t.Serves { // the kernel removes the address of a hung daemon, and its guard the rest
 			v.Hung = (expired || s.LeaseEnd == 0 && s.Pulse != 0) && reached(alive+int64(p.Bound+addressGrace)) || v.Hung
 			continue

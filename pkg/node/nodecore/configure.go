@@ -107,7 +107,8 @@ func (n *Node) situation() exclusion.Situation {
 		}
 		return held[id]
 	}
-	return exclusion.Situation{Means: n.cfg.Means, Maintenance: n.maintenance || n.rules.Maintenance, Running: running}
+	return exclusion.Situation{Means: n.cfg.Means, Maintenance: n.maintenance || n.rules.Maintenance, Running: running,
+		Voters: len(n.view.Members) + len(n.view.Lost) + len(n.view.Arbiters)}
 }
 
 // instruct puts terms in force, here and in the guard, and reports whether the guard has them.
@@ -115,6 +116,7 @@ func (n *Node) instruct(terms exclusion.Terms) bool {
 	plan := n.rules.Plan(n.situation(), n.withSearch(terms))
 	if old := n.cfg.Inherited.Plan; old != nil { // its lease is still the one that counts
 		plan.Bound, plan.Grace = min(plan.Bound, old.Bound), min(plan.Grace, old.Grace)
+		plan.Lead = exclusion.Lead{Force: max(plan.Lead.Force, old.Lead.Force), Deadline: max(plan.Lead.Deadline, old.Lead.Deadline)}
 	}
 	n.pub.inForce = terms
 	if n.pub.guardErr == nil && n.plan != nil && n.plan.Equal(plan) {

@@ -18,9 +18,13 @@ type release struct {
 	// What the sequence was last given.
 	plan            *exclusion.Plan
 	leaseEnd, leave time.Time
-	moved           bool
+	moved           lrmcore.AddressFate
+	// early: the lease has not ended during this sequence, which is only for quick addresses.
+	early bool
 	// since is the last moment at which the resources were certainly this node's.
 	since time.Time
+	// quickSince is the same for its quick addresses, zero if it has none.
+	quickSince time.Time
 	// began, stopped and failed are for the log.
 	began           time.Time
 	stopped, failed int
@@ -82,6 +86,8 @@ func (n *Node) CheckLease() {
 	case expired || !d.began.IsZero() && d.stopped.IsZero():
 		n.follow(end, now)
 		n.host.Pulse()
+	case n.quickOver(now):
+		n.followEarly()
 	case r.running:
 		r.urgent, r.plan, r.leaseEnd = false, nil, time.Time{}
 		n.host.Resume(n.addressFate())
@@ -103,6 +109,8 @@ func (n *Node) noticeIntervention(end time.Time) (intervened bool) {
 		return false
 	case r.urgent && end.Sub(missed).Abs() < time.Millisecond:
 		r.plan = nil // a sequence that was paused with the daemon must catch up before a new lease ends its hurry
+	case n.host.Now().Before(missed):
+		n.stopBy(missed, n.plan.StopPlan(exclusion.Occasion{LeaseEnd: missed, Early: true}))
 	default:
 		n.logf(slog.LevelWarn, "crmd", "this daemon was not run in time: the guard has enforced the end of its lease")
 		n.stopBy(missed, n.plan.StopPlan(exclusion.Occasion{LeaseEnd: missed}))
@@ -113,11 +121,11 @@ func (n *Node) noticeIntervention(end time.Time) (intervened bool) {
 // follow gives the stop sequence the present plan, if that is news.
 func (n *Node) follow(end, now time.Time) {
 	r, leave := &n.release, n.departure.began
-	moved := r.running && n.joinedAt.After(r.since)
-	if r.plan == n.plan && r.moved == moved && r.leave.Equal(leave) && r.leaseEnd.Sub(end).Abs() < time.Millisecond {
+	moved := n.moved()
+	if r.plan == n.plan && r.moved == moved && r.leave.Equal(leave) && r.leaseEnd.Sub(end).Abs() < time.Millisecond && !r.early {
 		return
 	}
-	if r.leaseEnd.IsZero() && !end.IsZero() {
+	if (r.leaseEnd.IsZero() || r.early) && !end.IsZero() {
 		if goes := n.plan.NeedLease(n.host.Held()); len(goes) > 0 {
 			unless := " unless quorum returns first"
 			if !leave.IsZero() { // a node that is leaving stops them in any case
@@ -131,7 +139,7 @@ func (n *Node) follow(end, now time.Time) {
 		o.Unmanaged = n.unmanaged()
 	}
 	plan := n.plan.StopPlan(o)
-	plan.Moved = moved
+	plan.Addresses = moved
 	n.stopBy(cmp.Or(end, now), plan)
 	r.plan, r.leaseEnd, r.leave, r.moved = n.plan, end, leave, moved
 }
@@ -143,14 +151,19 @@ func (n *Node) unmanaged() func(id string) bool {
 	return func(id string) bool { return s.Maintenance || rules.Resources[id].Unmanaged || needed[id] }
 }
 
+// stopBy gives the stop sequence a plan. since is in the future if that is only for quick addresses.
 func (n *Node) stopBy(since time.Time, plan lrmcore.StopPlan) {
-	r := &n.release
+	r, now := &n.release, n.host.Now()
 	if !r.running {
-		r.since, r.began = since, n.host.Now()
+		r.since, r.quickSince, r.began, r.early = since, time.Time{}, now, true
 	}
-	if since.Before(r.since) {
+	if since.Before(r.since) || r.early {
 		r.since = since
 	}
+	if r.quickSince.IsZero() && len(n.heldQuick()) > 0 {
+		r.quickSince = since.Add(-n.plan.Lead.Force)
+	}
+	r.early = r.early && now.Before(since)
 	r.running, r.urgent, r.plan = true, true, nil
 	n.host.StopBy(plan)
 }
@@ -178,11 +191,23 @@ func (n *Node) addressFate() lrmcore.AddressFate {
 	switch {
 	case !n.view.Quorum:
 		return lrmcore.AddressesWait
-	case n.joinedAt.After(n.release.since):
+	case n.moved() == lrmcore.AddressesMoved:
 		return lrmcore.AddressesMoved
 	}
 	n.gate.allow("", n.view.Instance)
-	return lrmcore.AddressesReturn
+	return cmp.Or(n.moved(), lrmcore.AddressesReturn)
+}
+
+// moved tells which withdrawn addresses another node may have. This node cannot know whether
+// it was an absent member between two views, so quick addresses return only within one.
+func (n *Node) moved() lrmcore.AddressFate {
+	switch r := &n.release; {
+	case r.running && n.joinedAt.After(r.since):
+		return lrmcore.AddressesMoved
+	case r.running && !r.quickSince.IsZero() && n.viewSince.After(r.quickSince):
+		return lrmcore.QuickMoved
+	}
+	return lrmcore.AddressesWait
 }
 
 // progress takes the news of the stop sequence.
@@ -200,7 +225,7 @@ func (n *Node) progress(now time.Time) {
 		n.host.Released(o)
 	}
 	if !p.Busy {
-		if r.urgent && r.stopped > 0 && r.failed == 0 {
+		if r.urgent && !r.early && r.stopped > 0 && r.failed == 0 {
 			n.logf(slog.LevelInfo, "lrmd", "All HA resources relinquished after %v.", now.Sub(r.began).Round(time.Millisecond))
 		}
 		r.running = r.urgent
@@ -212,6 +237,7 @@ func (n *Node) progress(now time.Time) {
 	}
 	r.busy = p.Busy || r.failed > 0 // the guard needs a pulse while anything is left
 	// The offer to join may arrive before its view.
-	r.holdsJoin = p.Overdue && (!n.view.Quorum || n.joinedAt.After(r.since) && now.Sub(n.joinedAt) < joinHold)
+	r.holdsJoin = p.Overdue && (!n.view.Quorum || n.joinedAt.After(r.since) && now.Sub(n.joinedAt) < joinHold) ||
+		p.Overdue && !r.quickSince.IsZero() && (r.urgent && r.early || now.Sub(n.viewSince) < joinHold)
 	n.deliverHeld()
 }

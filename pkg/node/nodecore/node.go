@@ -88,6 +88,9 @@ type Node struct {
 	joinedAt time.Time
 	// viewSince is when it learnt of the present view.
 	viewSince time.Time
+	// absent are those of the last view with quorum, and returnedIn is the last view in which such a member was back.
+	absent     []string
+	returnedIn uint64
 	// inheritsLease: the daemon before this one had a lease.
 	inheritsLease bool
 
@@ -308,6 +311,7 @@ func (n *Node) View(v ccm.View) {
 	}
 	if v.Quorum {
 		n.rejoined(v, now)
+		n.noteReturns(v)
 		for _, m := range v.Members {
 			if !n.HasMet(m.Name) {
 				n.met = append(n.met, m.Name)
@@ -419,6 +423,7 @@ func (n *Node) NextTick() time.Duration {
 		next = min(next, max(0, due.Sub(now)))
 	}
 	at(n.cfg.Inherited.LeaseEnd)
+	at(n.quickDue())
 	at(n.pub.retryAt)
 	return next
 }

@@ -118,6 +118,6 @@ func (n *Node) withSearch(t exclusion.Terms) exclusion.Terms {
 	byStop := map[string]bool{}
 	maps.Copy(byStop, want.ByStop)
 	maps.Copy(byStop, t.ByStop)
-	want.Holds, want.ByStop = holds, byStop
+	want.Holds, want.ByStop, want.Quick, want.QuickTakeover = holds, byStop, t.Quick, t.QuickTakeover
 	return want
 }

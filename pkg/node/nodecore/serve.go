@@ -45,6 +45,8 @@ type serving struct {
 	// served is when [Node.serve] last ran, and idle how long it may then wait while a DC decides.
 	served time.Time
 	idle   time.Duration
+	// early: only the lease of quick addresses has ended. This node defends or gives up what it has, and takes nothing.
+	early bool
 }
 
 // front is an [exclusion.Front] on this node.
@@ -111,7 +113,7 @@ func (n *Node) standing(f *front, now time.Time, attributes map[string]string) c
 	cutOff := f.Holds() && f.links == claim.NoLinks && now.Sub(s.since) >= n.cfg.Means.Timing.StopBound
 	// A node whose stops have not ended would keep others from an address that it cannot start.
 	// An owner in maintenance would neither give way nor announce the addresses again.
-	free := f.Holds() || s.settled.IsZero() && !f.among(n.active()) && !n.state.KeptElsewhere(n.self, f.Primitives)
+	free := f.Holds() || !s.early && s.settled.IsZero() && !f.among(n.active()) && !n.state.KeptElsewhere(n.self, f.Primitives)
 	return claim.Self{Place: slices.Index(n.rules.Nodes, n.self), Nodes: len(n.rules.Nodes), Quorum: s.since.IsZero(), Member: n.view.Quorum,
 		Fit:  f.placed && !cutOff && free,
 		Weak: f.links != claim.AllLinks || slices.ContainsFunc(f.Addresses, func(a claim.Address) bool { return attributes[pengine.UnfitAttribute(a.IP)] != "" })}
@@ -257,7 +259,7 @@ func (n *Node) stopServed(op lrmcore.Op) {
 
 // announceAfterJoin tells the clients who has the fronts. A node that has joined may have drawn them.
 func (n *Node) announceAfterJoin() {
-	s, newest := &n.serving, uint64(0)
+	s, newest := &n.serving, n.returnedIn
 	for _, m := range n.view.Members {
 		newest = max(newest, m.BornOn)
 	}
@@ -296,6 +298,12 @@ func (n *Node) tellChange(f *front) {
 func (n *Node) followQuorum(now time.Time) {
 	s := &n.serving
 	end, had := n.leaseEnd(now)
+	// Others may take a quick address while the lease still holds, so its owner listens for them from then on.
+	if due := n.quickDue(); end.IsZero() && !due.IsZero() && !now.Before(due) && (!s.since.IsZero() || n.servesQuick()) {
+		end, s.early = due, true
+	} else if !end.IsZero() {
+		s.early = false
+	}
 	if n.view.Quorum {
 		s.inquorate = time.Time{}
 	} else if s.inquorate.IsZero() {
@@ -303,6 +311,7 @@ func (n *Node) followQuorum(now time.Time) {
 	}
 	// A node that has lost its disk confirms leases but cannot vote, so a lease can outlast the quorum.
 	noDC := had && !s.inquorate.IsZero() && now.Sub(s.inquorate) >= n.cfg.Means.Timing.Deadtime
+	s.early = s.early && !noDC
 	switch {
 	case (!end.IsZero() || noDC) && s.since.IsZero():
 		if !slices.Contains(n.rules.Nodes, n.self) {
@@ -323,7 +332,7 @@ func (n *Node) followQuorum(now time.Time) {
 	case s.settled.IsZero():
 		s.settled = now
 		for _, f := range s.fronts {
-			if f.Holds() && n.joinedAt.After(s.since) {
+			if f.Holds() && n.rejoinedAt().After(s.since) {
 				f.Begin(now, true)
 				s.settled = now.Add(2 * f.Step)
 			}
@@ -332,9 +341,9 @@ func (n *Node) followQuorum(now time.Time) {
 	active := n.active()
 	unsettled := slices.ContainsFunc(s.fronts, func(f *front) bool { return f.Holds() != f.among(active) })
 	if !s.settled.IsZero() && !now.Before(s.settled) && (!unsettled || now.Sub(s.settled) >= joinHold) {
-		s.since, s.settled, s.announced = time.Time{}, time.Time{}, 0
+		s.since, s.settled, s.announced, s.early = time.Time{}, time.Time{}, 0, false
 	}
-	rejoins := !n.view.Quorum || n.joinedAt.After(s.since) && now.Sub(n.joinedAt) < joinHold
+	rejoins := !n.view.Quorum || n.rejoinedAt().After(s.since) && now.Sub(n.rejoinedAt()) < joinHold
 	s.holdsJoin = !s.since.IsZero() && rejoins && n.hasFront()
 	n.deliverHeld()
 }

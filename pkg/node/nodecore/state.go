@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/node/exclusion"
@@ -76,6 +77,9 @@ func (s *State) Awaits(node string) bool {
 	}
 	return false
 }
+
+// QuickTakeover implements [agree.Quick].
+func (s *State) QuickTakeover(node string) time.Duration { return s.Terms()[node].QuickTakeover }
 
 // publication is a change of one node's terms.
 type publication struct {

@@ -298,6 +298,9 @@ func (n *Node) Holds() (longest time.Duration, unbounded bool) {
 	return longest, unbounded || t.Mode == exclusion.ByDevice
 }
 
+// QuickTakeover is the takeover time that this node has published for its quick addresses, 0 if there are none.
+func (n *Node) QuickTakeover() time.Duration { return n.state.QuickTakeover(n.self) }
+
 // OnlyAddresses reports whether plain addresses are all that another node could take over.
 // The kernel proves their release, so they need no reset.
 func (n *Node) OnlyAddresses() (some bool) {

@@ -91,6 +91,9 @@ func (r *runner) build() error {
 		}
 	}
 	fmt.Fprintf(&hacf, "keepalive %dms\ndeadtime %dms\n", r.sc.Keepalive.Milliseconds(), r.sc.Deadtime.Milliseconds())
+	if d := r.sc.AddressDeadtime; d > 0 {
+		fmt.Fprintf(&hacf, "address_deadtime %dms\n", d.Milliseconds())
+	}
 	if r.sc.Initdead > 0 {
 		fmt.Fprintf(&hacf, "initdead %dms\n", r.sc.Initdead.Milliseconds())
 	}

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"hash/fnv"
+	"time"
 
 	"github.com/quorate/quorate/pkg/node/nodecore"
 )
@@ -92,6 +93,9 @@ func (a *app) Digest() string { return a.rep.Digest() }
 
 // Awaits implements [agree.Awaiter].
 func (a *app) Awaits(node string) bool { return a.rep.Awaits(node) }
+
+// QuickTakeover implements [agree.Quick].
+func (a *app) QuickTakeover(node string) time.Duration { return a.rep.QuickTakeover(node) }
 
 func (a *app) Reserves(node string, pair bool) bool { return a.rep.Reserves(node, pair) }
 

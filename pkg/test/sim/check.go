@@ -78,6 +78,9 @@ func (c *checker) view(d *daemon, v agree.View) {
 	}
 	var names []string
 	for _, m := range v.Members {
+		if slices.Contains(v.Absent, m.Name) {
+			m.Name += "(absent)"
+		}
 		names = append(names, m.Name)
 	}
 	c.s.tell(d.n, "view %v %s: %s, DC %q, %s", v.Ballot, v.Event, strings.Join(names, " "), v.DC, v.Reason)
@@ -401,8 +404,8 @@ func (c *checker) whole() string {
 		case n.d.view.Instance != first.view.Instance:
 			return fmt.Sprintf("%s is in view %v, %s in %v", n.name, n.d.view.Instance, first.n.name, first.view.Instance)
 		}
-		if len(n.d.view.Members) != s.present() {
-			return fmt.Sprintf("the view of %s has %d members", n.name, len(n.d.view.Members))
+		if len(n.d.view.Members) != s.present() || len(n.d.view.Absent) > 0 {
+			return fmt.Sprintf("the view of %s has %d members", n.name, len(n.d.view.Present()))
 		}
 	}
 	if first == nil {

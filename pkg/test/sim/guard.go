@@ -28,8 +28,21 @@ type guard struct {
 }
 
 func (g *guard) setLease(n *node, stop int64) {
-	if g.stop = stop; g.due == 0 || g.due > stop {
-		n.guardAt(stop)
+	g.stop = stop
+	g.lookInTime(n)
+}
+
+// firstDeadline is that of quick addresses, or else the end of the lease.
+func (g *guard) firstDeadline() int64 {
+	if g.plan == nil || g.stop == 0 {
+		return g.stop
+	}
+	return g.stop - int64(g.plan.Lead.Deadline)
+}
+
+func (g *guard) lookInTime(n *node) {
+	if due := g.firstDeadline(); g.due == 0 || g.due > due {
+		n.guardAt(due)
 	}
 }
 
@@ -60,8 +73,8 @@ func (n *node) guardLook(late bool) {
 	if late {
 		g.woke = now
 	}
-	if now < g.stop && n.d != nil && !g.watch.Pending() {
-		n.guardAt(g.stop)
+	if now < g.firstDeadline() && n.d != nil && !g.watch.Pending() {
+		n.guardAt(g.firstDeadline())
 		return
 	}
 	held := n.held()

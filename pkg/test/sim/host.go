@@ -171,7 +171,10 @@ func (d *daemon) Progress() lrmcore.Progress {
 }
 
 func (d *daemon) Instruct(plan *exclusion.Plan) error {
-	d.n.guard.plan = plan
+	g := d.n.guard
+	if g.plan = plan; plan.Lead.Deadline > 0 && g.stop != 0 {
+		g.lookInTime(d.n)
+	}
 	return nil
 }
 

@@ -22,7 +22,7 @@ func (n *node) restartInPlace(deadtime time.Duration) bool {
 		return false
 	}
 	if deadtime != 0 {
-		timing, err := agree.NewTiming(agree.TimingOptions{Keepalive: deadtime / 5, Deadtime: deadtime, Watchdog: n.s.sc.Watchdog})
+		timing, err := agree.NewTiming(agree.TimingOptions{Keepalive: deadtime / 5, Deadtime: deadtime, AddressDeadtime: n.s.sc.AddressDeadtime, Watchdog: n.s.sc.Watchdog})
 		if err != nil {
 			return false
 		}

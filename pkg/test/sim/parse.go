@@ -74,7 +74,7 @@ func (p *parser) statement(w []string) error {
 	switch w[0] {
 	case "nodes":
 		return p.nodes(w[1:])
-	case "keepalive", "deadtime", "initdead":
+	case "keepalive", "deadtime", "address_deadtime", "initdead":
 		d, err := p.duration(w, 1)
 		if err != nil {
 			return err
@@ -82,7 +82,7 @@ func (p *parser) statement(w []string) error {
 		if d <= 0 {
 			return fmt.Errorf("%s must be more than 0", w[0])
 		}
-		*map[string]*time.Duration{"keepalive": &sc.Keepalive, "deadtime": &sc.Deadtime, "initdead": &sc.Initdead}[w[0]] = d
+		*map[string]*time.Duration{"keepalive": &sc.Keepalive, "deadtime": &sc.Deadtime, "address_deadtime": &sc.AddressDeadtime, "initdead": &sc.Initdead}[w[0]] = d
 		return none(w[2:])
 	case "quorum":
 		sc.Quorum = w[1:]

@@ -34,6 +34,8 @@ type Scenario struct {
 	// Keepalive, Deadtime and Initdead are those of ha.cf; 0 for Initdead takes
 	// the usual.
 	Keepalive, Deadtime, Initdead time.Duration
+	// AddressDeadtime is that of ha.cf, 0 for none.
+	AddressDeadtime time.Duration
 	// Quorum names the quorum plug-ins; none: what the number of nodes asks for.
 	Quorum []string
 	// CIB is the configuration that the administrator put onto the nodes.
@@ -166,6 +168,9 @@ func (sc *Scenario) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "nodes %s\n", strings.Join(sc.Nodes, " "))
 	fmt.Fprintf(&b, "keepalive %s\ndeadtime %s\n", seconds(sc.Keepalive), seconds(sc.Deadtime))
+	if sc.AddressDeadtime > 0 {
+		fmt.Fprintf(&b, "address_deadtime %s\n", seconds(sc.AddressDeadtime))
+	}
 	if sc.Initdead > 0 {
 		fmt.Fprintf(&b, "initdead %s\n", seconds(sc.Initdead))
 	}

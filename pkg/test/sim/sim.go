@@ -64,7 +64,7 @@ type Options struct {
 func newSim(sc *Scenario, o Options) (*sim, error) {
 	s := &sim{sc: sc, opts: o, byName: map[string]*node{}, rsc: map[string]*resource{}, devices: map[deviceFault]int64{}, wire: newRNG(o.Seed, 31)}
 	var err error
-	s.timing, err = agree.NewTiming(agree.TimingOptions{Keepalive: sc.Keepalive, Deadtime: sc.Deadtime, Initdead: sc.Initdead, Watchdog: sc.Watchdog})
+	s.timing, err = agree.NewTiming(agree.TimingOptions{Keepalive: sc.Keepalive, Deadtime: sc.Deadtime, AddressDeadtime: sc.AddressDeadtime, Initdead: sc.Initdead, Watchdog: sc.Watchdog})
 	if err != nil {
 		return nil, fmt.Errorf("scenario: %w", err)
 	}

@@ -1,0 +1,78 @@
+package nodecore
+
+import (
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/lrm/lrmcore"
+	"github.com/quorate/quorate/pkg/node/exclusion"
+)
+
+// The lease of quick addresses ends before that of services, by the lead of the plan. The stop sequence
+// withdraws them and keeps everything else.
+
+// heldQuick returns the quick addresses that may be active here.
+func (n *Node) heldQuick() []lrmcore.Leftover {
+	if len(n.plan.Terms.Quick) == 0 {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(n.host.Held()), func(l lrmcore.Leftover) bool { return !n.plan.Times(&l.Op, l.Promoted).Quick })
+}
+
+// quickDue returns when the quick addresses are withdrawn unless the lease is renewed, zero for never.
+func (n *Node) quickDue() time.Time {
+	end := n.host.Lease().Stop
+	if end.IsZero() {
+		end = n.cfg.Inherited.LeaseEnd
+	}
+	if end.IsZero() || n.plan == nil || len(n.plan.Terms.Quick) == 0 {
+		return time.Time{}
+	}
+	return end.Add(-n.plan.Lead.Force)
+}
+
+// quickOver reports whether that time has come, and concerns this node.
+func (n *Node) quickOver(now time.Time) bool {
+	due := n.quickDue()
+	return !due.IsZero() && !now.Before(due) && len(n.heldQuick()) > 0
+}
+
+// followEarly is [Node.follow] for the quick addresses alone.
+func (n *Node) followEarly() {
+	r, end, moved := &n.release, n.quickDue().Add(n.plan.Lead.Force), n.moved()
+	if r.plan == n.plan && r.moved == moved && r.leaseEnd.Sub(end).Abs() < time.Millisecond {
+		return
+	}
+	if !r.running {
+		n.logf(slog.LevelWarn, "crmd", "no quorum has confirmed this node within address_deadtime: withdrawing %v", exclusion.Names(n.heldQuick()))
+	}
+	plan := n.plan.StopPlan(exclusion.Occasion{LeaseEnd: end, Early: true})
+	plan.Addresses = moved
+	n.stopBy(end, plan)
+	r.plan, r.leaseEnd, r.moved = n.plan, end, moved
+}
+
+// servesQuick reports whether this node has a quick address that it keeps without quorum.
+func (n *Node) servesQuick() bool {
+	active := n.active()
+	return slices.ContainsFunc(n.serving.fronts, func(f *front) bool { return f.among(active) && n.plan.Terms.IsQuick(f.Primitives[0]) })
+}
+
+// rejoinedAt is when this node last learnt of a view before which another one may have taken its addresses over.
+// It cannot know whether it was an absent member between two views.
+func (n *Node) rejoinedAt() time.Time {
+	if len(n.plan.Terms.Quick) > 0 {
+		return n.viewSince
+	}
+	return n.joinedAt
+}
+
+// noteReturns takes a view with quorum.
+func (n *Node) noteReturns(v ccm.View) {
+	if slices.ContainsFunc(v.Present(), func(m ccm.Member) bool { return slices.Contains(n.absent, m.Name) }) {
+		n.returnedIn = v.Instance.Number
+	}
+	n.absent = v.Absent
+}
