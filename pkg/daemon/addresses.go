@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net/netip"
 	"sync"
 	"sync/atomic"
@@ -34,7 +35,9 @@ type addresses struct {
 	wake    chan struct{}
 	renewed atomic.Int64 // when, nanoseconds of CLOCK_BOOTTIME
 	any     atomic.Bool
-	plan    atomic.Pointer[exclusion.Plan]
+	// anyQuick tells that an address has the short lifetime, which each confirmation has to renew.
+	anyQuick atomic.Bool
+	plan     atomic.Pointer[exclusion.Plan]
 	// lost holds a token when lifetimes ended although the lease goes on.
 	lost  chan struct{}
 	pause renewalPause
@@ -122,6 +125,10 @@ func (a *addresses) lifetime() (seconds int, may bool) {
 // confirmed is told that a quorum has confirmed the lease anew. It returns at
 // once.
 func (a *addresses) confirmed() {
+	if a.anyQuick.Load() {
+		a.poke()
+		return
+	}
 	// What is left of a lifetime reaches the deadline of an address, where whole seconds allow it.
 	rest := time.Duration(addressLifetime(a.timing, 0))*time.Second - a.timing.Lease - a.timing.StopBound
 	if a.timing.Quick.Takeover > 0 { // lifetimes follow deadtime, and need not be renewed with each of the faster heartbeats
@@ -164,6 +171,7 @@ func (a *addresses) renew() {
 		_, err := agents.SetLifetimes(kept, 0)
 		a.complain(err)
 	}
+	a.anyQuick.Store(false)
 	a.set(leased)
 	if a.served.due.Swap(false) {
 		a.setServed()
@@ -180,10 +188,14 @@ func (a *addresses) set(leased map[netip.Addr]bool) {
 	if last := a.renewed.Swap(now); len(a.gone) == 0 {
 		a.goneAfter = last
 	}
-	timed, endless := a.byLifetime(leased)
-	found, err := agents.SetLifetimes(timed, seconds)
-	if a.expired(timed, found, now, now+int64(seconds)*int64(time.Second)) && err == nil {
-		notice(a.lost)
+	timed, endless := a.byLifetime(leased, seconds)
+	var err error
+	for seconds, ips := range timed {
+		found, e := agents.SetLifetimes(ips, seconds)
+		if a.expired(ips, found, now, now+int64(seconds)*int64(time.Second)) && e == nil {
+			notice(a.lost)
+		}
+		err = errors.Join(err, e)
 	}
 	a.pause.noteEnds(a.ends)
 	if len(endless) > 0 {
@@ -198,18 +210,31 @@ func (a *addresses) set(leased map[netip.Addr]bool) {
 		for ip := range leased {
 			a.complain(agents.RemoveAddress(ip))
 		}
-	} else if plan := a.plan.Load(); plan != nil && a.state.QuickOver() {
+	} else if a.state.QuickOver() {
 		for resource, ip := range a.held {
-			if found[ip] && plan.Terms.IsQuick(resource) && !a.serves(resource) {
+			if leased[ip] && a.isQuick(resource) {
 				a.complain(agents.RemoveAddress(ip))
 			}
 		}
 	}
 }
 
-// byLifetime tells the addresses with a lifetime from those for which it is turned off. The lock is held.
-func (a *addresses) byLifetime(leased map[netip.Addr]bool) (timed, endless map[netip.Addr]bool) {
-	timed, endless = map[netip.Addr]bool{}, map[netip.Addr]bool{}
+// isQuick reports whether an address has to be gone by the takeover time of quick addresses.
+func (a *addresses) isQuick(resource string) bool {
+	plan := a.plan.Load()
+	return plan != nil && plan.Terms.IsQuick(resource) && !a.serves(resource)
+}
+
+// quickLifetime is [addresses.lifetime] by the takeover time of quick addresses.
+func (a *addresses) quickLifetime(takeover time.Duration) int {
+	p := agree.PeriodsOf(takeover)
+	t := agree.Timing{Lease: p.Lease, StopBound: p.StopBound, Takeover: takeover, Margin: takeover - p.Lease - p.StopBound}
+	return addressLifetime(t, time.Duration(ccm.Boottime()-a.state.Stop())+a.timing.Lease)
+}
+
+// byLifetime sorts addresses by their next lifetime in seconds, and tells those for which it is turned off. The lock is held.
+func (a *addresses) byLifetime(leased map[netip.Addr]bool, usual int) (timed map[int]map[netip.Addr]bool, endless map[netip.Addr]bool) {
+	timed, endless = map[int]map[netip.Addr]bool{usual: {}}, map[netip.Addr]bool{}
 	plan := a.plan.Load()
 	for resource, ip := range a.held {
 		switch {
@@ -217,10 +242,17 @@ func (a *addresses) byLifetime(leased map[netip.Addr]bool) (timed, endless map[n
 		case plan != nil && plan.Resources[cib.BaseID(resource)].NoLifetime:
 			endless[ip] = true
 			delete(a.ends, ip)
+		case plan != nil && plan.QuickLifetime && a.isQuick(resource):
+			seconds := a.quickLifetime(plan.Terms.QuickTakeover)
+			if a.anyQuick.Store(true); timed[seconds] == nil {
+				timed[seconds] = map[netip.Addr]bool{}
+			}
+			timed[seconds][ip] = true
 		default:
-			timed[ip] = true
+			timed[usual][ip] = true
 		}
 	}
+	maps.DeleteFunc(timed, func(_ int, ips map[netip.Addr]bool) bool { return len(ips) == 0 })
 	return timed, endless
 }
 

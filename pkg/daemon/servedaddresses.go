@@ -51,12 +51,13 @@ func (a *addresses) setServed() {
 			served[ip] = true
 		}
 	}
-	timed, endless := a.byLifetime(served)
+	seconds := addressLifetime(a.timing, 0)
+	byLifetime, endless := a.byLifetime(served, seconds)
 	if len(endless) > 0 { // an agent may have added them with a lifetime
 		_, err := agents.SetLifetimes(endless, 0)
 		a.complain(err)
 	}
-	now, seconds := ccm.Boottime(), addressLifetime(a.timing, 0)
+	now, timed := ccm.Boottime(), byLifetime[seconds]
 	found, err := agents.SetLifetimes(timed, seconds)
 	if a.complain(err); a.expired(timed, found, now, now+int64(seconds)*int64(time.Second)) && err == nil {
 		notice(a.lost)

@@ -1,7 +1,6 @@
 package daemon
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -114,7 +113,10 @@ func printTiming(w io.Writer, t agree.Timing) error {
 		return err
 	}
 	if over := lifetimeOver(t); over > 0 {
-		fmt.Fprintf(w, "An address may outlast the takeover by up to %v if daemon and guard are both gone: its lifetime in the kernel follows deadtime, in whole seconds.\n", over)
+		fmt.Fprintf(w, "An address may outlast the takeover by up to %v if daemon and guard are both gone: the kernel counts in whole seconds.\n", over)
+	}
+	if t.Quick.Takeover > 0 && t.Watchdog == 0 {
+		fmt.Fprintln(w, "Without a watchdog or a fence device, all addresses have this lifetime, although some may move earlier.")
 	}
 	if s := t.Warning(); s != "" {
 		fmt.Fprintln(w, "Warning:", s)
@@ -125,5 +127,5 @@ func printTiming(w io.Writer, t agree.Timing) error {
 // lifetimeOver is by how much an address may outlast the takeover when daemon
 // and guard are gone, 0: not at all.
 func lifetimeOver(t agree.Timing) time.Duration {
-	return max(0, time.Duration(addressLifetime(t, 0))*time.Second+kernelSlack+t.EchoAge-cmp.Or(t.Quick.Takeover, t.Takeover))
+	return max(0, time.Duration(addressLifetime(t, 0))*time.Second+kernelSlack+t.EchoAge-t.Takeover)
 }

@@ -66,7 +66,7 @@ func (c *campaign) chaos(ctx context.Context, p *Part) error {
 	if err != nil {
 		return err
 	}
-	p.Setting = fmt.Sprintf("clusters %v; keepalive %v, deadtime %v", chosen, chaosKeepalive, chaosDeadtime)
+	p.Setting = fmt.Sprintf("clusters %v; keepalive %v, deadtime %v, address_deadtime %v", chosen, chaosKeepalive, chaosDeadtime, chaosAddressDeadtime)
 	var (
 		workers  sync.WaitGroup
 		mu       sync.Mutex

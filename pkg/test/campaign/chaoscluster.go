@@ -21,7 +21,9 @@ const (
 	chaosKeepalive = 200 * time.Millisecond
 	// A shorter deadtime leaves PostgreSQL's stop too little time on a busy computer: with a watchdog, 3 s leave 300 ms.
 	chaosDeadtime = 5 * time.Second
-	chaosPoll     = 200 * time.Millisecond
+	// chaosAddressDeadtime is that of a new cluster.
+	chaosAddressDeadtime = 1250 * time.Millisecond
+	chaosPoll            = 200 * time.Millisecond
 	// chaosInterval is the time between two rows, and between two questions for a server's role.
 	chaosInterval = 50 * time.Millisecond
 
@@ -76,7 +78,7 @@ func (c *campaign) newChaosCluster(ctx context.Context, l layout) (*chaosCluster
 	if k.disk, err = workload.NewDisk(c.TempDir); err != nil {
 		return nil, err
 	}
-	set := setting{nodes: 3, keepalive: haTime(chaosKeepalive), deadtime: haTime(chaosDeadtime), initdead: "20", media: "ucast",
+	set := setting{nodes: 3, keepalive: haTime(chaosKeepalive), deadtime: haTime(chaosDeadtime), addressDeadtime: haTime(chaosAddressDeadtime), initdead: "20", media: "ucast",
 		files: installation(bindir), unstarted: true, patience: 3 * time.Minute}
 	if l.shape == pair {
 		set.nodes, set.arbiter = 2, true

@@ -37,8 +37,8 @@ type setting struct {
 	nodes int
 	// arbiter adds one after the nodes.
 	arbiter bool
-	// keepalive, deadtime and initdead as ha.cf has them; empty is left out.
-	keepalive, deadtime, initdead string
+	// The timers as ha.cf has them; empty is left out.
+	keepalive, deadtime, addressDeadtime, initdead string
 	// media is the kind of the beats' links, ucast or bcast.
 	media string
 	// resource tells whether there is a floating address, client whether it is
@@ -81,7 +81,7 @@ func (s setting) haCF() string {
 	if s.arbiter {
 		fmt.Fprintf(&b, "arbiter %s\n", nodeName(s.nodes))
 	}
-	for _, d := range [][2]string{{"keepalive", s.keepalive}, {"deadtime", s.deadtime}, {"initdead", s.initdead}} {
+	for _, d := range [][2]string{{"keepalive", s.keepalive}, {"deadtime", s.deadtime}, {"address_deadtime", s.addressDeadtime}, {"initdead", s.initdead}} {
 		if d[1] != "" {
 			fmt.Fprintf(&b, "%s %s\n", d[0], d[1])
 		}

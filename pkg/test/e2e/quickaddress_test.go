@@ -1,0 +1,83 @@
+package e2e
+
+import (
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/pkg/test/lab"
+)
+
+// With the timers of a new cluster, an address moves long before its node is lost, and a service notices
+// neither that, nor a pause of any node, nor a short outage of the switch.
+func TestAddressMovesEarlyAndServiceStays(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	for _, name := range directors {
+		c.write(name, "/etc/ha.d/ha.cf", "node litsha21 litsha22 litsha23\nbcast eth1\nkeepalive 1\ndeadtime 10\naddress_deadtime 1250ms\ninitdead 60\ncrm yes\n", 0o600)
+	}
+	c.form()
+	first := directors[0]
+	c.ok(first, "quorate", "fence", "disable")
+	c.ok(first, "quorate", "resource", "add", "vip", "IPaddr", "ip="+floating.String())
+	c.ok(first, "quorate", "resource", "add", "service", "Dummy")
+	c.says(first, []string{"quorate", "why", "vip"}, "may move after 1.25s")
+	sampler := c.lab.NewSampler(floating, 2*time.Millisecond)
+	defer sampler.Stop()
+	begin := time.Now()
+	count := func(text string) (n int) {
+		for _, name := range directors {
+			n += strings.Count(c.log(name), text)
+		}
+		return n
+	}
+	settled := func() {
+		t.Helper()
+		for _, name := range directors {
+			c.says(name, []string{"quorate", "status"}, "HEALTHY")
+		}
+	}
+	settled()
+	starts := count("service_start_0")
+
+	for _, name := range directors {
+		owner := c.ownedByOther(floating, "")
+		c.signal(name, syscall.SIGSTOP)
+		time.Sleep(2 * time.Second)
+		if name == owner {
+			owner = c.ownedByOther(floating, name)
+		}
+		c.signal(name, syscall.SIGCONT)
+		settled()
+		c.owned(floating, owner)
+	}
+	for _, name := range directors {
+		must(t, c.nodes[name].Cut("eth1"))
+	}
+	time.Sleep(3 * time.Second)
+	for _, name := range directors {
+		must(t, c.nodes[name].Mend("eth1"))
+	}
+	settled()
+	if n := count("service_start_0"); starts == 0 || n != starts || count("service_stop_0")+count("counts as dead") > 0 {
+		t.Errorf("the service was stopped or started, or a node was lost: %d and %d lines tell of its start", starts, n)
+	}
+
+	owner := c.ownedByOther(floating, "")
+	crashed := time.Now()
+	must(t, c.nodes[owner].Crash())
+	delete(c.daemons, owner)
+	heir := c.ownedByOther(floating, owner)
+	if strings.Contains(c.log(heir), "counts as dead") {
+		t.Errorf("the address has moved only after %s was lost", owner)
+	}
+	history := sampler.History()
+	if i := slices.IndexFunc(history, func(h lab.Change) bool { return h.At.After(crashed) && slices.Contains(h.Owners, heir) }); i >= 0 {
+		t.Logf("the address was back %v after the crash", history[i].At.Sub(crashed))
+	}
+	if double := sampler.Double(begin, time.Now()); double > 0 {
+		t.Errorf("two nodes had the address for %v", double)
+	}
+}
