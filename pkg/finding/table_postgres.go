@@ -24,7 +24,7 @@ var (
 
 	SlotNotCarried = postgres.declare(Kind{code: "replication-slot", level: Warning, meaning: "a replication slot of yours is not carried over to a new primary, or is unused and holds WAL; degraded if it has lost WAL",
 		args: "database node slots", subject: "database", object: "node", text: "a change of the primary of $database does not carry over these replication slots: $slots (seen on $node)",
-		remedy: "create them again after each one; from PostgreSQL 17 on, create logical slots with failover = true"})
+		remedy: "create them again after each change of the primary; from PostgreSQL 17 on, create logical slots with failover = true"})
 	SlotHoldsWAL = SlotNotCarried.variant(Kind{args: "database node slots", text: "unused replication slots of $database on $node hold WAL, up to max_slot_wal_keep_size: $slots",
 		remedy: "start their clients, or drop them with pg_drop_replication_slot"})
 	SlotLostWAL = SlotNotCarried.variant(Kind{level: Degraded, args: "database node slots", text: "replication slots of $database on $node have lost the WAL that their clients need: $slots",

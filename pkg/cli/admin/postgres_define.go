@@ -163,8 +163,8 @@ func printHowToConnect(w io.Writer, d *overview.Database) {
 	if d.Port != definition.DefaultPort {
 		port = fmt.Sprint(" -p ", d.Port)
 	}
-	fmt.Fprintf(w, "\nCreate a user and its database on the primary, %s:\n", d.Primary)
-	fmt.Fprintf(w, "  sudo -iu %[1]s createuser%[2]s --pwprompt app\n  sudo -iu %[1]s createdb%[2]s --owner app app\n", d.Spec.User, port)
+	fmt.Fprintf(w, "\nCreate a user and its database, as root on the primary, %s:\n", d.Primary)
+	fmt.Fprintf(w, "  runuser -u %[1]s -- createuser%[2]s --pwprompt app\n  runuser -u %[1]s -- createdb%[2]s --owner app app\n", d.Spec.User, port)
 	fmt.Fprintf(w, "Then connect from %s:\n  psql postgresql://app@%s/app\n", clients, net.JoinHostPort(d.Address.IP, strconv.Itoa(d.Port)))
 }
 
