@@ -58,7 +58,10 @@ var builtins = sync.OnceValue(func() map[[3]string]Agent {
 // Lookup returns the built-in agent of that name. Class heartbeat takes any
 // provider, as resource.d scripts have none.
 func Lookup(class, provider, typ string) (Agent, bool) {
-	if class == "heartbeat" {
+	switch class {
+	case "": // callers ask this of every element of a document
+		return nil, false
+	case "heartbeat":
 		provider = ""
 	}
 	a, ok := builtins()[[3]string{class, provider, typ}]

@@ -189,6 +189,7 @@ func (d *Daemon) run(ctx, life context.Context) {
 		case r := <-d.lrm.Results():
 			d.result(&r)
 		case <-d.configured:
+			d.heap.busy(time.Now())
 			d.diffNotify(d.replica.Root())
 			d.configureAlerts()
 			d.configureNetwatch()
