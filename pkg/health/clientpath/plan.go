@@ -118,16 +118,17 @@ func families(res *pengine.Result, config *cib.Element) (out []family) {
 }
 
 // plan returns the floating addresses of a document. Cloned and link-local ones have no single holder to ask.
-func plan(root *cib.Element, self string) (out []Address) {
+// concerned has the primitives whose histories decide about them.
+func plan(root *cib.Element, self string) (out []Address, concerned map[string]bool) {
 	config := root.First("configuration")
 	if config.First("resources").Walk(func(e *cib.Element) bool { return !agents.IsAddress(e.Get("class"), e.Get("provider"), e.Get("type")) }) {
-		return nil
+		return nil, nil
 	}
 	res, err := pengine.Schedule(root, time.Now(), pengine.Options{StatusOnly: true})
 	if err != nil || !res.FindNode(self).OK() {
-		return nil
+		return nil, nil
 	}
-	node := res.FindNode(self)
+	node, concerned := res.FindNode(self), map[string]bool{}
 	quorum, _ := cib.ParseBool(root.Get("have-quorum"))
 	trackers, databases := map[string]map[string]string{}, map[string]uint16{}
 	for _, top := range res.Top() {
@@ -165,6 +166,14 @@ func plan(root *cib.Element, self string) (out []Address) {
 				}
 			}
 		}
+		if len(found) == 0 {
+			continue
+		}
+		for _, top := range f.members {
+			for _, r := range primitives(top) {
+				concerned[r.XMLID()] = true
+			}
+		}
 		for _, a := range found {
 			if a.Alone, a.Servers = alone, servers; busy[a.Holder] {
 				a.Holder = ""
@@ -173,7 +182,7 @@ func plan(root *cib.Element, self string) (out []Address) {
 			out = append(out, a)
 		}
 	}
-	return out
+	return out, concerned
 }
 
 // checked returns the local servers that the checks behind some attributes ask for.

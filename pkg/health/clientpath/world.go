@@ -34,6 +34,7 @@ type World struct {
 	// These are what the cluster's part was last made of.
 	basis, director *cib.Element
 	published       map[string]string
+	concerned       map[string]bool
 }
 
 // Link is an address of this node's own, on an Ethernet interface.
@@ -67,17 +68,21 @@ type virtual struct {
 
 // Read takes a new document. What has not changed is not worked out again.
 func (w *World) Read(root *cib.Element) {
-	basis, director := cib.New("basis", "quorum", root.Get("have-quorum")).WithChild(root.First("configuration")), cib.New("status")
+	for range 2 { // again, in case the configuration has changed which resources are concerned
+		relevant := withHistoriesOf(root, w.concerned)
+		basis := basisOf(relevant)
+		if cib.Equal(basis, w.basis) {
+			break
+		}
+		w.Addresses, w.concerned = plan(relevant, w.Self)
+		w.basis = basis
+	}
+	director := cib.New("status")
 	for _, n := range root.First("status").All("node_state") {
-		settings := slices.DeleteFunc(attributes(n), func(p *cib.Element) bool { return strings.HasPrefix(p.Get("name"), "#") })
-		basis = basis.WithChild(n.WithChildren(append(settings, n.All("lrm")...)...))
 		if n.Get("uname") == w.Self {
 			reports := slices.DeleteFunc(attributes(n), func(p *cib.Element) bool { return !lvs.IsReport(p.Get("name")) })
 			director = director.WithChild(n.WithChildren(cib.New("transient_attributes").WithChild(cib.New("instance_attributes").WithChildren(reports...))))
 		}
-	}
-	if !cib.Equal(basis, w.basis) {
-		w.Addresses = plan(root, w.Self)
 	}
 	if !cib.Equal(director, w.director) {
 		w.virtual = virtuals(lvs.ReadReports(cib.New("cib").WithChild(director)))
@@ -90,7 +95,38 @@ func (w *World) Read(root *cib.Element) {
 			reports[node] = Decode(value)
 		}
 	}
-	w.basis, w.director, w.published, w.Reports = basis, director, values, reports
+	w.director, w.published, w.Reports = director, values, reports
+}
+
+// withHistoriesOf leaves out the histories of other resources, which are most of a large cluster's status and
+// of its changes. Those with a failure stay, because it can affect the whole node.
+func withHistoriesOf(root *cib.Element, ids map[string]bool) *cib.Element {
+	failed := func(op *cib.Element) bool { return strings.HasSuffix(op.ID(), "_last_failure_0") }
+	status := root.First("status")
+	shorter := status
+	for _, state := range status.All("node_state") {
+		history := state.First("lrm")
+		if list := history.First("lrm_resources"); list != nil {
+			var kept []*cib.Element
+			for _, rsc := range list.Children {
+				if ids[cib.BaseID(rsc.ID())] || slices.ContainsFunc(rsc.Children, failed) {
+					kept = append(kept, rsc)
+				}
+			}
+			shorter = shorter.WithReplaced(state, state.WithReplaced(history, history.WithReplaced(list, list.WithChildren(kept...))))
+		}
+	}
+	return root.WithReplaced(status, shorter)
+}
+
+// basisOf returns all that [plan] reads.
+func basisOf(root *cib.Element) *cib.Element {
+	basis := cib.New("basis", "quorum", root.Get("have-quorum")).WithChild(root.First("configuration"))
+	for _, n := range root.First("status").All("node_state") {
+		settings := slices.DeleteFunc(attributes(n), func(p *cib.Element) bool { return strings.HasPrefix(p.Get("name"), "#") })
+		basis = basis.WithChild(n.WithChildren(append(settings, n.All("lrm")...)...))
+	}
+	return basis
 }
 
 // virtuals leaves out the ports of services without a real server, which the director reports itself.
