@@ -59,10 +59,14 @@ chaos: build ## inject 300 random faults under PostgreSQL and judge by the data;
 patroni: build ## measure the time without writes to PostgreSQL beside Patroni; needs root, patroni, etcd-server, a quiet machine and ten minutes
 	$(GO) run ./pkg/test/campaign/main $(CHAOS) -parts patroni
 
+measure = CGO_ENABLED=0 QUORATE_LONG=1 GOFLAGS='$(GOFLAGS) -trimpath' $(GO) -C pkg/test/e2e test -vet=off -timeout 4h
 STEADY ?= 30m
-.PHONY: figures
-figures: ## measure failover, false takeovers and idle cost beside keepalived and Pacemaker; needs root, a quiet machine and an hour and a half
-	CGO_ENABLED=0 QUORATE_LONG=1 $(GO) test -trimpath -count=1 -timeout 4h -v -run '^TestBesideKeepalived$$|^TestFalseTakeovers$$|^TestBesidePacemaker$$/idle' ./pkg/test/e2e -steady $(STEADY)
+.PHONY: figures false-takeovers
+figures: ## print the tables of failover and idle cost beside keepalived and Pacemaker; needs root, a quiet machine and 20 minutes (FIGURES="-trials 1 -window 10s" for a try)
+	$(measure) -run '^TestFigures$$' $(FIGURES)
+
+false-takeovers: ## count false takeovers, stops and fencing beside two busy loops for STEADY (30m); needs root
+	$(measure) -run '^TestFalseTakeovers$$' -steady $(STEADY)
 
 .PHONY: agent-table
 agent-table: ## take real services from a node in every way of the table in docs/dev/measurements.md, and print it; needs root

@@ -21,9 +21,7 @@ type contender struct {
 func newContender(t *testing.T, product string, deadtime time.Duration) *contender {
 	c := &contender{newPacemakerLab(t), "/usr/sbin"}
 	c.slow = 15
-	for _, name := range directors {
-		c.ok(name, "sed", "-i", fmt.Sprintf("/^cluster_name/a token: %d\\ntoken_coefficient: 0", deadtime.Milliseconds()), "/var/lib/corosync/corosync.conf")
-	}
+	c.setToken(deadtime)
 	if product == "pacemaker" {
 		c.startPacemaker()
 	} else {
@@ -40,6 +38,16 @@ func newContender(t *testing.T, product string, deadtime time.Duration) *contend
 	return c
 }
 
+func (c *contender) editCorosync(script string) {
+	for _, name := range directors {
+		c.ok(name, "sed", "-i", script, "/var/lib/corosync/corosync.conf")
+	}
+}
+
+func (c *contender) setToken(token time.Duration) {
+	c.editCorosync(fmt.Sprintf("/^cluster_name/a token: %d\\ntoken_coefficient: 0", token.Milliseconds()))
+}
+
 func (c *contender) do(command string, args ...string) string {
 	r := c.runWithin(15*patience, directors[0], append([]string{c.dir + "/" + command}, args...)...)
 	if r.code != 0 {
@@ -48,7 +56,7 @@ func (c *contender) do(command string, args ...string) string {
 	return r.out + r.err
 }
 
-func (c *contender) usageOf(name string) lab.Usage {
+func (c *cluster) usageOf(name string) lab.Usage {
 	u, err := c.nodes[name].Usage()
 	must(c.t, err)
 	return u
@@ -88,11 +96,6 @@ func TestBesidePacemaker(t *testing.T) {
 	if os.Getenv("QUORATE_LONG") == "" {
 		t.Skip("SKIPPED: a measurement of some minutes; it needs QUORATE_LONG=1")
 	}
-	for range 5 {
-		for _, product := range []string{"pacemaker", "quorate"} {
-			t.Run("idle/"+product, func(t *testing.T) { newContender(t, product, 300*time.Millisecond).idle() })
-		}
-	}
 	for _, n := range []int{100, 1000} {
 		for _, product := range []string{"pacemaker", "quorate"} {
 			t.Run(fmt.Sprint(n, "/", product), func(t *testing.T) { newContender(t, product, 3*time.Second).work(n) })
@@ -108,27 +111,6 @@ func floatingPrimitive() string {
 // prefer brings the address to a node. crm_resource --move would refuse if it is there already.
 func (c *contender) prefer(node string) {
 	c.do("cibadmin", "-C", "-o", "constraints", "-X", `<rsc_location id="prefer" rsc="ip" score="INFINITY" node="`+node+`"/>`)
-}
-
-// idle logs the CPU time of each node while the DC has an address, and then the time that the DC's crash takes.
-func (c *contender) idle() {
-	const window = 30 * time.Second
-	dc := strings.TrimSpace(c.do("crmadmin", "-Dq"))
-	c.measure("settle", func() {
-		c.do("cibadmin", "-C", "-o", "resources", "-X", floatingPrimitive())
-		c.prefer(dc)
-	})
-	c.owned(floating, dc)
-	used := map[string]time.Duration{}
-	for _, name := range directors {
-		used[name] = -c.usageOf(name).CPU
-	}
-	time.Sleep(window)
-	for _, name := range directors {
-		u := c.usageOf(name)
-		c.t.Logf("%s (the DC: %v): %v of CPU a minute, %d MB", name, name == dc, (used[name]+u.CPU)*(time.Minute/window), u.RSS>>20)
-	}
-	c.t.Logf("crash of the DC: the address is back after %v", c.crash(dc))
 }
 
 // crash returns how long another node takes to have the address.

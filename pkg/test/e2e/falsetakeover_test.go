@@ -3,57 +3,90 @@ package e2e
 import (
 	"flag"
 	"fmt"
-	"os"
 	"os/exec"
+	"strconv"
+	"strings"
+	"sync"
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/pkg/sys/halog"
 	"github.com/quorate/quorate/pkg/test/lab"
 )
 
-var steadyTime = flag.Duration("steady", 30*time.Minute, "how long TestFalseTakeovers watches under each load")
+var steadyTime = flag.Duration("steady", 30*time.Minute, "how long TestFalseTakeovers watches")
 
-// TestFalseTakeovers runs keepalived and Quorate side by side, without any fault, at their shortest
-// timers and at those near 300 ms. It logs how often the address did not stay as it was.
+// TestFalseTakeovers runs keepalived and Quorate side by side beside two busy loops, without any fault, and
+// prints how often the address did not stay as it was. With default timers Quorate also has a service and fencing.
 func TestFalseTakeovers(t *testing.T) {
-	needKeepalived(t)
-	for _, loops := range []int{0, 2} {
-		t.Run(fmt.Sprint(loops, " busy loops"), func(t *testing.T) {
-			type watched struct {
-				product string
-				set     timers
-				g       *guideLab
-				sampler *lab.Sampler
+	needPeers(t)
+	var products []product
+	for _, set := range []timers{defaultTimers, shortTimers, shortestTimers} {
+		products = append(products, keepalivedWith(set), quorateWith(set))
+	}
+	var out tables
+	out.begin(fmt.Sprintf("%v beside two busy loops", *steadyTime), "Product", "false takeovers", "two owners", "stops of the service", "nodes fenced", "longest pause of the observer")
+	load := sync.OnceFunc(func() {
+		for range 2 {
+			loop := exec.CommandContext(t.Context(), "sh", "-c", "while :; do :; done")
+			if err := loop.Start(); err != nil {
+				t.Error(err)
 			}
-			var all []watched
-			for _, set := range []timers{shortestTimers, shortTimers} {
-				for _, product := range []string{"keepalived", "quorate"} {
-					all = append(all, watched{product: product, set: set, g: startProduct(t, product == "keepalived", set, false)})
+			t.Cleanup(func() { _ = loop.Wait() }) // it reports the kill
+		}
+	})
+	rows := make([][]string, len(products))
+	sideBySide(t, products, func(i int, s *site) {
+		p := products[i]
+		sampler := s.lab.NewSampler(s.address, min(p.set.advert/4, 25*time.Millisecond))
+		defer sampler.Stop()
+		var stops, fenced string
+		report := func() {}
+		if p.ours && p.set == defaultTimers {
+			count := s.runService()
+			report = func() {
+				n, requests := count()
+				if stops, fenced = strconv.Itoa(n), strconv.Itoa(len(requests)); n+len(requests)+disturbances(sampler.History()) > 0 {
+					s.t.Errorf("%d stops of the service; fencing: %q; owners of the address: %v", n, requests, sampler.History())
 				}
 			}
-			for range loops {
-				loop := exec.CommandContext(t.Context(), "sh", "-c", "while :; do :; done")
-				must(t, loop.Start())
-				t.Cleanup(func() { _ = loop.Wait() }) // it reports the kill
-			}
-			for i, w := range all {
-				w.g.ownedByOther(virtualAddress, "")
-				all[i].sampler = w.g.lab.NewSampler(virtualAddress, w.set.advert/4)
-				defer all[i].sampler.Stop()
-			}
-			begin := time.Now()
-			time.Sleep(*steadyTime)
-			load, _ := os.ReadFile("/proc/loadavg")
-			for _, w := range all {
-				double := w.sampler.Double(begin, time.Now())
-				_, pause := w.sampler.Quality()
-				t.Logf("%s at deadtime %v: %d false takeovers in %v, two owners for %v (longest pause of the observer %v, load %.4s)",
-					w.product, w.set.deadtime, disturbances(w.sampler.History()), *steadyTime, double, pause, load)
-				if w.product == "quorate" && double > 0 {
-					t.Errorf("two nodes had the address for %v at deadtime %v", double, w.set.deadtime)
-				}
-			}
-		})
+		}
+		load()
+		begin := time.Now()
+		time.Sleep(*steadyTime)
+		takeovers, double := disturbances(sampler.History()), sampler.Double(begin, time.Now())
+		_, pause := sampler.Quality()
+		report()
+		rows[i] = []string{strconv.Itoa(takeovers), double.Round(time.Millisecond).String(), stops, fenced, pause.Round(time.Millisecond).String()}
+		if p.ours && double > 0 {
+			s.t.Errorf("two nodes had the address for %v", double)
+		}
+	})
+	for i, p := range products {
+		out.row(p.name, rows[i]...)
+	}
+	fmt.Print(out.String())
+}
+
+// runService adds a fence device and a service. The function that it returns tells how often the service was stopped, and who was fenced.
+func (s *site) runService() (count func() (stops int, fenced []string)) {
+	fenced := s.power()
+	s.ok("n1", "cibadmin", "-C", "-o", "resources", "-X", `<primitive id="power" class="stonith" type="`+switchAgent+`">`+
+		nvSet("instance_attributes", "power-p", "switch="+switchDir+" pcmk_host_list=n1,n2,n3")+`</primitive>`)
+	s.ok("n1", "crm_attribute", "-n", "stonith-enabled", "-v", "true")
+	s.ok("n1", "quorate", "resource", "add", "app", "Dummy")
+	performed := func(op string) (n int) {
+		for _, name := range s.names {
+			n += strings.Count(s.diskFile(name, "/var/lib/heartbeat/"+halog.DetailName), "Performing op=app_"+op+"_0 ")
+		}
+		return n
+	}
+	return func() (int, []string) {
+		requests := fenced()
+		if performed("start") == 0 {
+			s.t.Error("the logs do not show the operations of the service")
+		}
+		return performed("stop"), requests
 	}
 }
 
