@@ -90,10 +90,15 @@ func TestWhyTheLeaseIsOver(t *testing.T) {
 		time.Sleep(4 * time.Second)
 		log.reset()
 		_, ch = l.nodes["a"].Lease()
-		inRunner(l.nodes["a"], func() { time.Sleep(l.timing.Lease + 10*time.Millisecond) })
+		hang := l.timing.Lease + 10*time.Millisecond
+		inRunner(l.nodes["a"], func() { time.Sleep(hang) })
 		<-ch
 		time.Sleep(time.Millisecond)
-		if line := log.find("No confirmation came in time: "); !strings.Contains(line, "membership run 5") {
+		line = log.find("No confirmation came in time: ")
+		_, rest, _ := strings.Cut(line, "membership run ")
+		text, _, _ := strings.Cut(rest, ",")
+		// It is late from its next heartbeat on.
+		if late, err := time.ParseDuration(text); err != nil || late > hang || late < hang-l.timing.Beat {
 			t.Errorf("the hanging runner is not named: %q", line)
 		}
 		l.stopAll()

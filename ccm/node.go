@@ -140,7 +140,7 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 	}
 	n.started = n.clock()
 	n.m, err = agree.New(agree.Config{Self: cfg.Node, Nodes: cfg.Nodes, Weights: cfg.Weights, Arbiters: cfg.Arbiters, Autojoin: cfg.Autojoin, Ping: cfg.Ping, Incarnation: incarnation, Machine: cfg.Machine, Resumed: cfg.Resumed, Added: cfg.Added, Disk: n.store.disk,
-		Quorum: quorum, Timing: cfg.Timing, ConfigDigest: cfg.ConfigDigest, Seed: uint64(n.started)}, st, cfg.Replica, n.started)
+		Quorum: quorum, Timing: cfg.Timing, ConfigDigest: cfg.ConfigDigest, InStep: true, Seed: uint64(n.started)}, st, cfg.Replica, n.started)
 	if err != nil {
 		return fail(errors.Join(err, n.tr.Close()))
 	}

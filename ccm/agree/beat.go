@@ -102,6 +102,7 @@ func (m *Machine) onBeat(p *peer, b *Beat, at int64) {
 	}
 	if !b.Open.IsZero() && b.Open.Proposer == p.name {
 		m.onOpen(p, b.Open)
+		m.keepStep()
 	}
 }
 
@@ -146,7 +147,7 @@ func (m *Machine) settleBeat() {
 		routine := !m.beatNow
 		m.beatNow = false
 		if m.now >= m.nextBeat {
-			m.nextBeat = max(m.nextBeat+m.t.k, m.now+m.t.k/2)
+			m.nextBeat = max(m.nextBeat+m.ownInterval(), m.now+m.t.k/2)
 		}
 		b := &Beat{Sent: m.now, Row: m.rowNames(), Mask: m.ballotRow(), Seed: m.seedDigest, Promised: m.promised, Stamped: m.stampedHere(), Disk: m.announcedStore(), Config: m.cfg.ConfigDigest, Unfit: m.unfit, List: m.ownList, Free: m.cfg.Autojoin, Routine: routine}
 		if m.leads() {

@@ -18,3 +18,24 @@ func (p *pace) note(gap int64) {
 func (m *Machine) intervalOf(p *peer) int64 {
 	return max(m.t.k, min(p.pace.interval, m.deadtimeOf(p)/5))
 }
+
+// inStep reports whether the members send their heartbeats when that of the DC arrives, so that a node handles all
+// heartbeats and acknowledgements of an interval at once. The DC's interval is a little shorter than theirs, so its
+// heartbeat catches up with their timers and then stays ahead. No interval is longer than k.
+// In a large cluster such a burst would delay acknowledgements.
+func (m *Machine) inStep() bool { return m.cfg.InStep && len(m.names) <= fewNodes }
+
+// ownInterval is the time until this node's next routine heartbeat.
+func (m *Machine) ownInterval() int64 {
+	if m.inStep() && m.leads() {
+		return m.t.k - m.t.k/32
+	}
+	return m.t.k
+}
+
+// keepStep takes a heartbeat of a DC.
+func (m *Machine) keepStep() {
+	if m.inStep() && m.nextBeat-m.now < m.t.k/4 {
+		m.nextBeat = min(m.nextBeat, m.now)
+	}
+}

@@ -64,6 +64,7 @@ func TestRandomFaults(t *testing.T) {
 	}{
 		{"detector", 0, 15, false, nil},
 		{"detector, lost disks", 0, 10, true, nil},
+		{"detector, heartbeats in step", 0, 10, true, func(s *sim) { s.inStep = true }},
 		{"random views", PlantAnyTarget, 20, false, nil},
 		{"random views, lost disks", PlantAnyTarget, 10, true, nil},
 		{"changing voters", 0, 15, false, setElections},

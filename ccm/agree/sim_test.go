@@ -90,6 +90,7 @@ type sim struct {
 	ping     bool
 	halves   bool // both halves of a pair may write
 	autojoin bool
+	inStep   bool
 	// elections changes voters and weights at random; arbiters run nothing.
 	elections bool
 	lists     map[string][]string // what ha.cf of a node names, if not all nodes
@@ -231,7 +232,7 @@ func (n *simNode) boot(machine bool) {
 		}
 	}
 	m, err := New(Config{Self: n.name, Nodes: names, Autojoin: s.autojoin, Weights: s.weights, Arbiters: s.arbiters, Ping: s.ping, Resumed: n.resumed, Added: n.added, Incarnation: n.inc, Disk: n.disk, Quorum: s.quorum, Timing: s.t,
-		Seed: uint64(s.seed), Plant: s.plant}, n.st, n.app, n.local())
+		Seed: uint64(s.seed), Plant: s.plant, InStep: s.inStep}, n.st, n.app, n.local())
 	if err != nil {
 		s.fail("boot of %s: %v", n.name, err)
 		return

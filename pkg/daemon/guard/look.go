@@ -41,9 +41,16 @@ func (p *process) run() int {
 		if next == 0 {
 			return code
 		}
-		due = min(next, now+int64(p.state.lookEvery()))
+		pause := p.state.lookEvery()
+		if next <= p.state.Stop() { // no lease can end unseen before that look
+			pause = max(pause, leasedPause)
+		}
+		due = min(next, now+int64(pause))
 	}
 }
+
+// leasedPause is how long a guard may sleep while a lease lasts. It is well below the silence of a hung guard.
+const leasedPause = 500 * time.Millisecond
 
 // poll is how often the guard looks while it waits for the end of a stop.
 const poll = int64(20 * time.Millisecond)
