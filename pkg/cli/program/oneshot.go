@@ -3,8 +3,6 @@ package program
 import (
 	"os"
 	"runtime/debug"
-
-	"github.com/quorate/quorate/pkg/cli"
 )
 
 // Memory settings of commands that end as soon as they have their result.
@@ -13,14 +11,11 @@ const (
 	oneShotLimit   = 600 << 20 // bytes
 )
 
-// oneShot makes a command collect garbage seldom until it is big: most runs end
+// collectSeldom makes a command collect garbage seldom until it is big: most runs end
 // before it would pay. GOGC and GOMEMLIMIT of the environment have precedence.
-func oneShot(c command) command {
-	return func(env *cli.Env, args []string) int {
-		if os.Getenv("GOGC") == "" && os.Getenv("GOMEMLIMIT") == "" {
-			debug.SetGCPercent(oneShotPercent)
-			debug.SetMemoryLimit(oneShotLimit)
-		}
-		return c(env, args)
+func collectSeldom() {
+	if os.Getenv("GOGC") == "" && os.Getenv("GOMEMLIMIT") == "" {
+		debug.SetGCPercent(oneShotPercent)
+		debug.SetMemoryLimit(oneShotLimit)
 	}
 }

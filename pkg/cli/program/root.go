@@ -44,6 +44,8 @@ type entry struct {
 	new   func(*cli.Env) *cobra.Command
 	// run, if set, executes the command, and new only describes it.
 	run command
+	// oneShot commands compute on the whole document and then end.
+	oneShot bool
 }
 
 // plain is the entry of a command that parses its own options.
@@ -72,6 +74,9 @@ func find(name string) (entry, bool) {
 
 func (e entry) execute(env *cli.Env, args []string) int {
 	env = filtered(env, e.name)
+	if e.oneShot {
+		collectSeldom()
+	}
 	if e.run != nil {
 		return e.run(env, args)
 	}
