@@ -25,14 +25,26 @@ func Diff(ctx context.Context, before, after *cib.Element, catalog *agentmeta.Ca
 	}
 	var files [2]*value
 	var hidden [2]*cib.Element
+	var absent [2][]string
 	for i, root := range []*cib.Element{before, after} {
 		hidden[i], _ = withReferences(cib.WithoutStatus(root))
-		files[i], _, _ = describe(ctx, hidden[i], catalog, Membership{}, use) // what could not be applied can still be read
+		files[i], _, absent[i], _ = describe(ctx, hidden[i], catalog, Membership{}, use) // what could not be applied can still be read
 	}
-	out = append(diffFields(files[0], files[1], ""), changedSecrets(before, after, hidden[0], hidden[1])...)
+	out = slices.Concat(diffFields(files[0], files[1], ""), constraintLines("-", before, absent[1]), constraintLines("+", after, absent[0]),
+		changedSecrets(before, after, hidden[0], hidden[1]))
 	if len(out) == 0 { // the file does not show ids and other details without a meaning
 		for _, d := range plan.Diff(before, after) {
 			out = append(out, edit.DiffLine{Sign: "~", Text: d.String()})
+		}
+	}
+	return out
+}
+
+// constraintLines names the generated constraints that a document has and the other lacks, which no short form can say.
+func constraintLines(sign string, root *cib.Element, absent []string) (out []edit.DiffLine) {
+	for _, id := range absent {
+		if !root.Path("configuration", "constraints").Walk(func(c *cib.Element) bool { return c.ID() != id }) {
+			out = append(out, edit.DiffLine{Sign: sign, Text: "constraint " + id})
 		}
 	}
 	return out

@@ -28,7 +28,7 @@ func Export(ctx context.Context, root *cib.Element, catalog *agentmeta.Catalog, 
 	root, out.State = plan.WithoutState(cib.WithoutStatus(root))
 	root, out.Hidden = withReferences(withoutStarted(root))
 	var err error
-	_, out.Text, err = describe(ctx, root, catalog, m, forNewCluster)
+	_, out.Text, _, err = describe(ctx, root, catalog, m, forNewCluster)
 	return out, err
 }
 
@@ -102,8 +102,8 @@ type exporter struct {
 }
 
 // describe returns the shortest file that builds to a configuration that means the same as root. If none does, it
-// returns the longest one and an error.
-func describe(ctx context.Context, root *cib.Element, catalog *agentmeta.Catalog, m Membership, use purpose) (top *value, source []byte, err error) {
+// returns the longest one and an error. For a diff, the file may generate constraints that root lacks; absent has their ids.
+func describe(ctx context.Context, root *cib.Element, catalog *agentmeta.Catalog, m Membership, use purpose) (top *value, source []byte, absent []string, err error) {
 	x := &exporter{matcher: newMatcher(root), ctx: ctx, root: root, index: edit.NewIndex(root), catalog: catalog, members: m, use: use, forms: map[object]form{}, serving: true, primitives: map[string]*value{}, settings: map[operationsOf]opSettings{}}
 	setup, err := lvs.Read(root)
 	x.services = err == nil && len(setup.Services) > 0
@@ -116,8 +116,12 @@ func describe(ctx context.Context, root *cib.Element, catalog *agentmeta.Catalog
 		}
 		var missing, extra []object
 		if err == nil {
-			if missing, extra = x.compare(built); len(missing)+len(extra) == 0 {
-				return top, source, nil
+			missing, extra = x.compare(built)
+			if len(missing) == 0 && !slices.ContainsFunc(extra, func(o object) bool { return use == forNewCluster || o.section != "constraints" }) {
+				for _, o := range extra {
+					absent = append(absent, o.id)
+				}
+				return top, source, absent, nil
 			}
 		}
 		switch {
@@ -132,7 +136,7 @@ func describe(ctx context.Context, root *cib.Element, catalog *agentmeta.Catalog
 		case !x.allGeneral:
 			x.allGeneral = true
 		default:
-			return top, source, errors.Join(fmt.Errorf("this configuration has no form as a file (it would differ in %v); cibadmin -Q prints it", append(missing, extra...)), err)
+			return top, source, nil, errors.Join(fmt.Errorf("this configuration has no form as a file (it would differ in %v); cibadmin -Q prints it", append(missing, extra...)), err)
 		}
 	}
 }
