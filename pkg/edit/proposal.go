@@ -1,6 +1,7 @@
 package edit
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"uuid"
@@ -45,6 +46,7 @@ func Propose(ctx context.Context, c *Change, catalog *agentmeta.Catalog, partial
 			c.Objections = append(c.Objections, f.Text)
 		}
 	}
+	c.Objections = append(c.Objections, lostParts(c.Live, cmp.Or(c.goal, c.Want))...)
 	if !partial {
 		c.absentServers(p.Result)
 		if c.Guarded {

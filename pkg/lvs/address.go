@@ -1,6 +1,7 @@
 package lvs
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 	"strings"
@@ -135,6 +136,18 @@ func (e *Editor) placeAddresses(services []Service) {
 		}
 		return c.Name == "rsc_location" && child(old, c.Get("rsc")) != nil && child(e.Resources, c.Get("rsc")) == nil
 	})
+}
+
+// Placement returns the constraints that [Write] would make for the stored services, by the address resource that they place.
+func Placement(root *cib.Element) map[string][]*cib.Element {
+	e, out := NewEditor(root), map[string][]*cib.Element{}
+	e.placeAddresses(Stored(root).Services)
+	for _, c := range e.Constraints.Children {
+		if id := cmp.Or(c.Get("rsc"), c.Get("then")); strings.HasPrefix(c.ID(), prefix) {
+			out[id] = append(out[id], c)
+		}
+	}
+	return out
 }
 
 // sharingReplies returns the pairs of address resources that have a NAT real server in

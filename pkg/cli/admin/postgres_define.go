@@ -174,7 +174,8 @@ func newPostgresSet(env *cli.Env) *cobra.Command {
 		Short: "change settings, clients, durability, addresses or nodes",
 		Long: `set changes what is named and keeps the rest. Each node first starts a scratch server
 with the new settings. The servers then reload, and set says what needs a restart.
---allow and --node replace their lists, and an empty value restores a default.`,
+--allow and --node replace their lists, and an empty value restores a default.
+With only a NAME, it restores the constraints of the database.`,
 		Example: "  quorate postgres set work_mem=64MB max_connections=300\n  quorate postgres set --reset work_mem\n  quorate postgres set --allow 10.0.0.0/8,192.0.2.0/24",
 	}
 	resets := c.Flags().StringSlice("reset", nil, "take this `SETTING` back to its default")
@@ -184,7 +185,7 @@ with the new settings. The servers then reload, and set says what needs a restar
 		if len(args) > 0 && !strings.Contains(args[0], "=") {
 			named = 1
 		}
-		if len(args) == named && len(*resets) == 0 && !slices.ContainsFunc(definition.Words, func(w definition.Word) bool { return c.Flags().Changed(w.Name) }) {
+		if len(args) == 0 && len(*resets) == 0 && !slices.ContainsFunc(definition.Words, func(w definition.Word) bool { return c.Flags().Changed(w.Name) }) {
 			return exitcode.Errorf(exitcode.Usage, "set: name a change, such as work_mem=64MB; see quorate postgres set --help")
 		}
 		if err := applyWords(new(definition.Spec), c.Flags(), args[named:]); err != nil {

@@ -116,11 +116,17 @@ func withAddress(resources *cib.Element, id string, a Address, stickiness string
 	return put(resources, withParams(primitive, params))
 }
 
-func (s Spec) constraints() []*cib.Element {
+// Placement returns the constraints that keep the addresses with the servers.
+func (s Spec) Placement() []*cib.Element {
 	list := addressConstraints(s.Name)
 	if s.ReadAddress.IP.IsValid() {
 		list = append(list, readConstraints(s.Name)...)
 	}
+	return list
+}
+
+func (s Spec) constraints() []*cib.Element {
+	list := s.Placement()
 	if len(s.Nodes) > 0 {
 		var others [][3]string
 		for _, node := range s.Nodes {
