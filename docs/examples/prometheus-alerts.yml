@@ -19,7 +19,7 @@ groups:
         labels: {severity: critical}
         annotations: {summary: "{{ $labels.resource }} should run and does not"}
       - alert: QuorateServiceDown
-        expr: max by (cluster, code) (quorate_findings{level="down", code=~"not-promoted|no-primary|commits-wait|load-balancing"}) > 0
+        expr: max by (cluster, code) (quorate_findings{level="down", code=~"not-promoted|no-primary|commits-wait|database-address|load-balancing"}) > 0
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "A service is down ({{ $labels.code }}); run quorate status"}

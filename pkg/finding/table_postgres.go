@@ -11,6 +11,8 @@ var (
 	CommitsWait = postgres.declare(Kind{code: "commits-wait", level: Down, meaning: "commits wait for a standby, and none is connected",
 		args: "database node", subject: "database", text: "commits to $database on $node wait for a standby, and none is connected",
 		remedy: "bring back a standby; with durability strict, this goes on without one: quorate postgres set $database --durability sync"})
+	AddressElsewhere = postgres.declare(Kind{code: "database-address", level: Down, meaning: "the address for writes is on another node than the primary, and is not being moved",
+		args: "database address node primary fix", subject: "database", text: "writes to $database fail: its address $address is on $node, and its primary on $primary", remedy: "$fix"})
 	NoSyncStandby = postgres.declare(Kind{code: "no-sync-standby", level: Degraded, mild: Warning, meaning: "no standby could be promoted; a warning while one starts, is copied or catches up",
 		args: "database node", subject: "database", text: "$database has no standby in sync: if $node fails, none is promoted", remedy: showServers})
 

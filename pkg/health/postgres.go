@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/postgres"
 	"github.com/quorate/quorate/pkg/postgres/definition"
@@ -146,6 +147,10 @@ func (a *assessment) primary(d *overview.Database, node string) {
 		}
 		return
 	}
+	// An address that runs nowhere has a finding of its own.
+	if d.LacksAddress() && d.Address.Node != "" && !a.arrives(definition.AddressID(d.Name), d.Primary) {
+		a.Findings.Add(finding.AddressElsewhere, d.Name, d.Address.IP, d.Address.Node, d.Primary, d.AddressRemedy())
+	}
 	// A standby that restarts or rejoins is back by itself.
 	returns := false
 	for other, standby := range d.State.Statuses {
@@ -159,4 +164,11 @@ func (a *assessment) primary(d *overview.Database, node string) {
 	if len(d.State.Record.Standbys) == 0 && len(d.Servers) > 1 {
 		a.Findings.Add(finding.NoSyncStandby.Mild(returns), d.Name, node)
 	}
+}
+
+// arrives reports whether the cluster is carrying out a plan that starts a primitive on a node.
+func (a *assessment) arrives(id, node string) bool {
+	return a.atWork(a.recentSteps()) && a.schedule() != nil && slices.ContainsFunc(a.explained.Graph.Actions, func(x *pengine.GraphAction) bool {
+		return x.Operation == "start" && x.Node == node && x.Primitive != nil && x.Primitive.ID == id
+	})
 }

@@ -12,6 +12,8 @@ import (
 	"github.com/quorate/quorate/cib/register"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pengine/simulate"
+	"github.com/quorate/quorate/pkg/client"
+	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health/loss"
 	"github.com/quorate/quorate/pkg/postgres"
 	"github.com/quorate/quorate/pkg/postgres/definition"
@@ -137,6 +139,40 @@ func TestDatabaseFindings(t *testing.T) {
 				t.Errorf("found %v, want %s with %q:\n%s", got, row.want, row.text, text)
 			}
 		})
+	}
+}
+
+func TestAddressAwayFromThePrimary(t *testing.T) {
+	in := workingServers().input(t)
+	conf := in.Root.First("configuration")
+	constraints := conf.First("constraints")
+	loose := constraints.WithReplaced(constraints.First("rsc_colocation"), cib.New("rsc_location", "id", "l", "rsc", "db-address", "node", "b", "score", "1"))
+	astray, then := in.Root.WithReplaced(conf, conf.WithReplaced(constraints, loose)), in.Now.Add(-time.Hour)
+	res, err := pengine.Schedule(astray, then, pengine.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	astray, _, _ = simulate.Run(astray, res.Graph, simulate.Options{Now: then})
+	tied := astray.WithReplaced(astray.First("configuration"), conf)
+	for _, row := range []struct {
+		name, state string
+		root        *cib.Element
+		down        bool
+	}{
+		{"it stays there", "S_IDLE", astray, true},
+		{"the cluster does other work", "S_TRANSITION_ENGINE", astray, true},
+		{"its move is not carried out", "S_IDLE", tied, true},
+		{"it is about to follow, as in a switchover", "S_TRANSITION_ENGINE", tied, false},
+	} {
+		in.Root, in.Local = row.root, &client.Status{Node: "a", State: row.state}
+		in.Local.View.Quorum = true
+		report := assessed(t, in)
+		found := slices.ContainsFunc(report.Findings, func(f finding.Finding) bool {
+			return f.Is(finding.AddressElsewhere) && strings.Contains(f.Text, "192.0.2.20 is on b, and its primary on a") && strings.Contains(f.Remedy, "quorate postgres set db")
+		})
+		if found != row.down || (report.State == finding.Down) != row.down {
+			t.Errorf("%s: %s: %v", row.name, report.State, report.Findings)
+		}
 	}
 }
 

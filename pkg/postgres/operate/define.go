@@ -122,7 +122,7 @@ func (l look) awaited(s overview.Server) []string {
 }
 
 func (l look) addressesDue() (missing []string) {
-	if l.Primary != "" && l.Address.IP != "" && l.Address.Node != l.Primary {
+	if l.LacksAddress() {
 		missing = append(missing, l.Address.IP+" has yet to start on "+l.Primary)
 	}
 	if l.Primary != "" && l.ReadAddress.IP != "" && l.ReadAddress.Node == "" {

@@ -115,6 +115,24 @@ func TestSteps(t *testing.T) {
 	}
 }
 
+func TestNoSwitchoverWithoutTheAddress(t *testing.T) {
+	s := healthy()
+	s.constraints = `<rsc_location id="l" rsc="db-address" node="a" score="1"/>`
+	root, d := s.look(t)
+	if _, err := Switchover("b")(root, d); err != nil {
+		t.Fatal(err)
+	}
+	root = inConfiguration(root, func(e *cib.Element) *cib.Element {
+		if e.ID() == "db-address-with-primary" {
+			return nil
+		}
+		return e
+	})
+	if _, err := Switchover("b")(root, d); err == nil || !strings.Contains(err.Error(), "192.0.2.20 would not follow to b") {
+		t.Errorf("without the colocation: %v", err)
+	}
+}
+
 func TestRestartOrder(t *testing.T) {
 	for _, x := range []struct {
 		settings map[string]string

@@ -74,12 +74,13 @@ func unfit(root *cib.Element, d *overview.Database, s overview.Server) string {
 	record, status := d.State.Record, root.First("status")
 	record.Wanted, record.Standbys = s.Node, append(slices.Clone(record.Standbys), s.Node)
 	wanted := register.Set{d.Name: {Revision: d.State.Revision, Value: definition.EncodeRecord(record)}}.Element()
-	return unpromotable(root.WithReplaced(status, status.WithReplaced(status.First("registers"), wanted)), d.Name, s.Node)
+	return unpromotable(root.WithReplaced(status, status.WithReplaced(status.First("registers"), wanted)), d, s.Node)
 }
 
-// unpromotable returns why the scheduler would not promote a server that is wanted, as with a constraint, or "".
-func unpromotable(root *cib.Element, name, node string) string {
-	status := root.First("status")
+// unpromotable returns why the scheduler would not promote a server that is wanted, as with a constraint,
+// or would promote it without the address. It returns "" if both would go there.
+func unpromotable(root *cib.Element, d *overview.Database, node string) string {
+	name, status := d.Name, root.First("status")
 	for _, state := range status.All("node_state") {
 		if state.Get("uname") == node {
 			score := cib.New("nvpair", "id", "wanted-score", "name", "master-"+name, "value", fmt.Sprint(postgres.ScoreWanted))
@@ -91,10 +92,13 @@ func unpromotable(root *cib.Element, name, node string) string {
 		return err.Error()
 	}
 	w := res.Why(definition.CloneID(name))
-	if w == nil || slices.ContainsFunc(w.Members, func(m *pengine.Why) bool { return m.NextRole == "Promoted" && slices.Contains(m.Nodes, node) }) {
-		return ""
+	if w != nil && !slices.ContainsFunc(w.Members, func(m *pengine.Why) bool { return m.NextRole == "Promoted" && slices.Contains(m.Nodes, node) }) {
+		return fmt.Sprintf("the cluster would not promote %s, as after a move, a ban or a failure (see quorate why %s)", node, definition.CloneID(name))
 	}
-	return fmt.Sprintf("the cluster would not promote %s, as after a move, a ban or a failure (see quorate why %s)", node, definition.CloneID(name))
+	if w := res.Why(definition.AddressID(name)); w != nil && (d.Address.Node != "" || len(w.Nodes) > 0) && !slices.Contains(w.Nodes, node) {
+		return fmt.Sprintf("the address %s would not follow to %s (%s)", d.Address.IP, node, d.AddressRemedy())
+	}
+	return ""
 }
 
 // withAttribute returns a node's state with a transient attribute set.

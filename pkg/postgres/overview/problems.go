@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/pkg/postgres"
+	"github.com/quorate/quorate/pkg/postgres/definition"
 )
 
 // Problem is something that an administrator should know.
@@ -59,8 +60,8 @@ func (d *Database) whole() Problem {
 	case d.Primary == "":
 		text, remedy := d.WhyNoPrimary()
 		return Problem{Outage: true, Text: "there is no primary: " + text, Remedy: remedy}
-	case d.Address.IP != "" && d.Address.Node != d.Primary:
-		return Problem{Outage: true, Text: "the primary does not have the address", Remedy: "quorate why " + d.Name + "-address"}
+	case d.LacksAddress():
+		return Problem{Outage: true, Text: "the primary does not have the address", Remedy: d.AddressRemedy()}
 	case d.CommitsWait():
 		p := Problem{Outage: true, Text: "commits wait, because no standby is in sync"}
 		if d.Durability == postgres.Strict {
@@ -71,6 +72,16 @@ func (d *Database) whole() Problem {
 		return Problem{Text: fmt.Sprintf("no standby is in sync: new commits are only on %s, and no other server can be promoted", d.Primary)}
 	}
 	return Problem{}
+}
+
+// LacksAddress reports whether there is a primary, and the address for writes is not on its node.
+func (d *Database) LacksAddress() bool {
+	return d.Primary != "" && d.Address.IP != "" && d.Address.Node != d.Primary
+}
+
+// AddressRemedy says what to do about an address that does not follow the primary.
+func (d *Database) AddressRemedy() string {
+	return fmt.Sprintf("see quorate why %s; if its constraints were removed or changed, this restores them: quorate postgres set %s", definition.AddressID(d.Name), d.Name)
 }
 
 // CommitsWait reports whether the primary waits only for standbys that do not stream.
