@@ -20,17 +20,18 @@ const (
 
 // beat tells how fresh the page is.
 type beat struct {
-	// Age is the time since the daemon last answered, in seconds; negative if it never
-	// has.
+	// Age is that of the data on the page, in seconds; negative if there is none.
 	Age float64 `json:"age"`
+	// Behind tells that the daemon has given newer data, which is not drawn yet.
+	Behind bool `json:"behind,omitempty"`
 	// Trouble is why there is nothing newer, or "".
 	Trouble string `json:"trouble,omitempty"`
 	// Rights follow changes of the roles.
 	Rights accounts.Rights `json:"rights"`
 }
 
-func beatOf(p *page, v visitor) beat {
-	b := beat{Age: -1, Trouble: p.trouble, Rights: v.Rights}
+func (f *feed) beat(p *page, v visitor) beat {
+	b := beat{Age: -1, Behind: f.newest().asked.After(p.at), Trouble: p.trouble, Rights: v.Rights}
 	if !p.at.IsZero() {
 		b.Age = time.Since(p.at).Seconds()
 	}
@@ -81,7 +82,7 @@ func (s *server) events(w http.ResponseWriter, r *http.Request, v visitor) {
 			}
 			from = p.number
 		}
-		if !send(0, "beat", beatOf(p, v)) {
+		if !send(0, "beat", f.beat(p, v)) {
 			return
 		}
 		select {

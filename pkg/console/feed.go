@@ -15,11 +15,12 @@ import (
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/health/loss"
+	"github.com/quorate/quorate/pkg/sys/cputime"
 )
 
 // How a feed keeps up: how often it asks for what is not in the CIB, how long it rests
 // after a failure, how often it looks for what only time changes, and how many times as
-// long as it has computed it rests.
+// long as it has used the processor it rests.
 const (
 	statusEvery  = time.Second
 	membersEvery = 5 * time.Second
@@ -28,8 +29,7 @@ const (
 	restFactor   = 4
 )
 
-// feed follows the cluster for one account. Its goroutine owns what it knows; readers
-// take the page.
+// feed follows the cluster for one account. Readers take the page.
 type feed struct {
 	dial func() (*client.Client, error)
 	// ticket is that of the reader who was verified last.
@@ -38,6 +38,10 @@ type feed struct {
 	page    atomic.Pointer[page]
 	members atomic.Pointer[members]
 	losses  loss.Cache
+	// mu guards seen; wake has room for one signal that it has changed.
+	mu   sync.Mutex
+	seen sight
+	wake chan struct{}
 	// watchers and stop belong to feeds.
 	watchers int
 	stop     context.CancelFunc
@@ -49,85 +53,102 @@ type members struct {
 	waited   time.Duration
 }
 
-// sight is what one of the two connections of a feed has seen.
+// sight is the newest that the connections of a feed have seen. Each of them overwrites its part and
+// never waits for the drawing, so a slow drawing skips states instead of queueing them.
 type sight struct {
 	root   *cib.Element
 	status *client.Status
-	// err is why the connection has ended: that for the document, or for the status.
-	err error
-	doc bool
+	// asked is when that status was asked for.
+	asked time.Time
+	// noRoot and noStatus are why their connections have ended, and nil while they work.
+	noRoot, noStatus error
+}
+
+// see changes the sight, and wakes the drawing.
+func (f *feed) see(change func(*sight)) {
+	f.mu.Lock()
+	change(&f.seen)
+	f.mu.Unlock()
+	select {
+	case f.wake <- struct{}{}:
+	default:
+	}
+}
+
+func (f *feed) newest() sight {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.seen
 }
 
 func (f *feed) run(ctx context.Context) {
-	seen := make(chan sight)
-	send := func(s sight) bool {
-		select {
-		case seen <- s:
+	go f.repeat(ctx, func(c *client.Client) error {
+		return c.Subscribe(ctx, func(e *client.Event) bool {
+			f.see(func(s *sight) { s.root, s.noRoot = e.Root, nil })
 			return true
-		case <-ctx.Done():
-			return false
+		})
+	}, func(s *sight, err error) {
+		if s.noRoot = err; denied(err) { // what was seen is no longer for this account
+			s.root = nil
 		}
-	}
-	go f.repeat(ctx, true, send, func(c *client.Client) error {
-		return c.Subscribe(ctx, func(e *client.Event) bool { return send(sight{root: e.Root}) })
 	})
-	go f.repeat(ctx, false, send, func(c *client.Client) error {
-		for tick := time.NewTicker(statusEvery); ; {
+	go f.repeat(ctx, func(c *client.Client) error {
+		for tick := time.Tick(statusEvery); ; <-tick {
+			asked := time.Now()
 			st, err := c.Status(ctx)
-			if err != nil || !send(sight{status: st}) {
-				tick.Stop()
+			if err != nil {
 				return err
 			}
-			<-tick.C
+			f.see(func(s *sight) { s.status, s.asked, s.noStatus = st, asked, nil })
 		}
-	})
+	}, func(s *sight, err error) { s.noStatus = err })
 	f.members.Store(new(members))
 	go f.followMembers(ctx)
-	var now sight
-	drawn, told := time.Time{}, uint64(0)
-	lost := map[bool]string{} // why there is no document, no status
-	for {
-		var s sight
+	for last := new(drawing); ; {
 		select {
-		case s = <-seen:
+		case <-f.wake:
+			rest(ctx, restFactor*cputime.Of(func() { f.publish(f.update(*f.page.Load(), f.newest(), last)) }))
 		case <-ctx.Done():
 			return
 		}
-		p := *f.page.Load()
-		draw := time.Since(drawn) > redrawEvery
-		switch {
-		case s.err != nil:
-			lost[s.doc] = s.err.Error()
-			draw = drawn.IsZero()
-			if s.doc && denied(s.err) { // what was seen is no longer for this account
-				now.root, drawn, p = nil, time.Time{}, *p.clear()
-			}
-		case s.root != nil:
-			now.root, lost[true], draw = s.root, "", true
-		default:
-			now.status, lost[false] = s.status, ""
-			// How long a node has been silent is in its finding, but no part of the key.
-			if key := f.input(now).Key(); key != told || slices.ContainsFunc(s.status.Peers, func(p ccm.PeerStatus) bool { return p.Late }) {
-				told, draw = key, true
-			}
-		}
-		if p.trouble = cmp.Or(lost[true], lost[false]); p.trouble == "" && now.root != nil && now.status != nil {
-			p.at = time.Now()
-		}
-		if draw && now.root != nil && (now.status != nil || lost[false] != "") {
-			begun := time.Now()
-			next, err := f.draw(&p, now)
-			if err != nil {
-				next = &p
-				next.trouble = "the picture cannot be drawn: " + err.Error()
-			}
-			f.publish(next)
-			drawn = time.Now()
-			rest(ctx, drawn.Sub(begun)*restFactor)
-			continue
-		}
-		f.publish(&p)
 	}
+}
+
+// drawing is what a page was drawn from, and when.
+type drawing struct {
+	root *cib.Element
+	key  uint64
+	at   time.Time
+}
+
+// update returns the page that shows a sight. Its age is that of the sight, however long the drawing takes.
+func (f *feed) update(p page, now sight, last *drawing) *page {
+	if now.root == nil && denied(now.noRoot) {
+		p, *last = *p.clear(), drawing{}
+	}
+	p.trouble = ""
+	if err := cmp.Or(now.noRoot, now.noStatus); err != nil {
+		p.trouble = err.Error()
+	}
+	if now.root == nil || now.status == nil && now.noStatus == nil {
+		return &p
+	}
+	in := f.input(now)
+	key := in.Key()
+	// How long a node has been silent is in its finding, but no part of the key.
+	aged := p.trouble == "" && (time.Since(last.at) > redrawEvery || slices.ContainsFunc(now.status.Peers, func(p ccm.PeerStatus) bool { return p.Late }))
+	if now.root != last.root || key != last.key || aged {
+		next, err := f.draw(&p, in)
+		if err != nil {
+			p.trouble = "the picture cannot be drawn: " + err.Error()
+			return &p
+		}
+		p, *last = *next, drawing{now.root, key, time.Now()}
+	}
+	if p.trouble == "" {
+		p.at = now.asked
+	}
+	return &p
 }
 
 func (f *feed) followMembers(ctx context.Context) {
@@ -155,8 +176,8 @@ func (f *feed) input(now sight) health.Input {
 	return in
 }
 
-func (f *feed) draw(p *page, now sight) (*page, error) {
-	pic, err := drawWith(f.input(now))
+func (f *feed) draw(p *page, in health.Input) (*page, error) {
+	pic, err := drawWith(in)
 	if err != nil {
 		return nil, err
 	}
@@ -175,9 +196,8 @@ func (f *feed) publish(p *page) {
 	}
 }
 
-// repeat uses one connection after another, for the document or the status, and reports
-// why each ended.
-func (f *feed) repeat(ctx context.Context, doc bool, send func(sight) bool, use func(*client.Client) error) {
+// repeat uses one connection after another, and records why each has ended.
+func (f *feed) repeat(ctx context.Context, use func(*client.Client) error, ended func(*sight, error)) {
 	for ctx.Err() == nil {
 		c, err := f.dial()
 		if err == nil {
@@ -187,9 +207,7 @@ func (f *feed) repeat(ctx context.Context, doc bool, send func(sight) bool, use 
 		if err == nil {
 			err = errors.New("the cluster daemon has ended the connection")
 		}
-		if !send(sight{err: err, doc: doc}) {
-			return
-		}
+		f.see(func(s *sight) { ended(s, err) })
 		rest(ctx, retryAfter)
 	}
 }
@@ -223,7 +241,7 @@ func (x *feeds) join(v visitor) *feed {
 	defer x.mu.Unlock()
 	f := x.open[v.feedName()]
 	if f == nil {
-		f = &feed{tmpl: x.tmpl}
+		f = &feed{tmpl: x.tmpl, wake: make(chan struct{}, 1)}
 		f.dial = func() (*client.Client, error) { return x.dial(*f.ticket.Load()) }
 		f.ticket.Store(&v.ticket)
 		// Numbers begin with the time: a page of an earlier feed is never taken for one of this.

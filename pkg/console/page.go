@@ -30,7 +30,7 @@ type page struct {
 	// order has the ids of the blocks of each list, ordered when it changed last.
 	order   map[string][]string
 	ordered int64
-	// at is when the daemon last answered; trouble is why it does not, or "".
+	// at is when the cluster was last known to be as shown; trouble is why there is nothing newer, or "".
 	at      time.Time
 	trouble string
 	// connections is shared with the pages before and after this one.

@@ -81,7 +81,8 @@ function age(beat) {
   heard = Date.now();
   grant(beat.rights);
   const old = beat.age > 5; // negative: the first picture is on its way
-  tell(beat.trouble || old ? `${beat.trouble || "the cluster daemon does not answer"}. ${beat.age < 0 ? "There is no picture." : `This picture is ${span(beat.age)} old.`}` : "");
+  const cause = beat.trouble || (beat.behind ? "this node is too busy to keep the page up to date" : "the cluster daemon does not answer");
+  tell(beat.trouble || old ? `${cause}. ${beat.age < 0 ? "There is no picture." : `This picture is ${span(beat.age)} old.`}` : "");
 }
 
 function span(s) {
