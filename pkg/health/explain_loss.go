@@ -66,6 +66,8 @@ func rounded(d time.Duration) string {
 	return fmt.Sprintf("%.4g s", max(0.1, d.Round(100*time.Millisecond).Seconds()))
 }
 
+const leftAlone = "down with it; in maintenance or unmanaged, so not taken over before the node is fenced or confirmed off"
+
 func (a *Fate) printLoss(out io.Writer) {
 	l := a.Loss
 	if l == nil {
@@ -78,7 +80,9 @@ func (a *Fate) printLoss(out io.Writer) {
 	if l.NoFencing != "" {
 		fmt.Fprintf(out, "  it cannot be fenced: %s. After quorate fence confirm %s:\n", l.NoFencing, a.Node)
 	}
-	if len(l.Effects) == 0 {
+	if len(l.Unmanaged) > 0 {
+		fmt.Fprintf(out, "  %s: %s\n", strings.Join(l.Unmanaged, ", "), leftAlone)
+	} else if len(l.Effects) == 0 {
 		fmt.Fprintln(out, "  no resource is affected")
 	}
 	var fates []string

@@ -46,7 +46,7 @@ func FateOf(root *cib.Element, res *pengine.Result, n pengine.Node) *Fate {
 // String is the text that "quorate why" prints.
 func (a *Fate) String() string {
 	out := &strings.Builder{}
-	fmt.Fprintf(out, "%s is %s\n", a.Node, a.Status)
+	fmt.Fprintf(out, "%s is %s\n", a.Node, strings.Replace(a.Status, "maintenance", "in maintenance", 1))
 	for _, s := range a.Planned {
 		fmt.Fprintf(out, "  planned: %s\n", s)
 	}

@@ -21,6 +21,8 @@ type Loss struct {
 	// could not be fenced. With either, the effects are those after that has been remedied.
 	NoQuorum  string `json:"no_quorum,omitempty"`
 	NoFencing string `json:"no_fencing,omitempty"`
+	// Unmanaged are the resources on the node that the cluster leaves alone, and so does not take over by itself.
+	Unmanaged []string `json:"unmanaged,omitempty"`
 }
 
 // Works reports whether everything that the configuration lets fail over would do so.
@@ -138,10 +140,12 @@ func (a *assessment) failover() {
 	a.expires(analysis.Until)
 	named := map[[2]string]bool{}
 	for _, x := range analysis.Losses {
-		if n := a.res.FindNode(x.Node); !n.OK() || !n.Online() { // a daemon's analysis may lag
+		n := a.res.FindNode(x.Node)
+		if !n.OK() || !n.Online() { // a daemon's analysis may lag
 			continue
 		}
-		l := Loss{Loss: x, NoFencing: a.unfenceable[x.Node]}
+		l := Loss{Loss: x, NoFencing: a.unfenceable[x.Node], Unmanaged: unmanagedOn(n)}
+		l.Effects = slices.DeleteFunc(slices.Clone(l.Effects), func(e loss.Effect) bool { return slices.Contains(l.Unmanaged, e.Resource) })
 		if slices.ContainsFunc(a.Resources, func(r Resource) bool { return len(r.Nodes) > 0 }) && !a.onlyServes(a.WithoutQuorum) {
 			l.NoQuorum = a.quorumWithout(x.Node)
 		}
@@ -159,6 +163,16 @@ func (a *assessment) failover() {
 	a.unproved(gaps)
 	a.returnRoutes()
 	a.hangingChecks(gaps, obstacles)
+}
+
+func unmanagedOn(n pengine.Node) (ids []string) {
+	for _, r := range n.Running() {
+		if r.Kind() == pengine.Primitive && !r.Managed() && !r.Implicit() && r.Class() != "stonith" && !slices.Contains(ids, r.XMLID()) {
+			ids = append(ids, r.XMLID())
+		}
+	}
+	slices.Sort(ids)
+	return ids
 }
 
 // stranded adds one finding for all resources that a loss strands for the same reasons, and

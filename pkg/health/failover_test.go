@@ -272,6 +272,27 @@ func TestFailoverDuringAMove(t *testing.T) {
 	}
 }
 
+func TestLossNamesWhatIsLeftAlone(t *testing.T) {
+	db := `<clone id="dbs">` + set("meta_attributes", "m", "promotable", "true") + primitive("db") + `</clone>`
+	in := scene{resources: db + primitive("vip"), constraints: location("l", "vip", "a", "100"), attributes: "a:master-db=10 b:master-db=5"}.input(t)
+	conf := in.Root.First("configuration")
+	nodes := conf.First("nodes")
+	a := nodes.First("node")
+	maintenance := cib.New("instance_attributes", "id", "i").WithChild(cib.New("nvpair", "id", "i1", "name", "maintenance", "value", "on"))
+	in.Root = in.Root.WithReplaced(conf, conf.WithReplaced(nodes, nodes.WithReplaced(a, a.WithChild(maintenance))))
+	res, err := pengine.Schedule(in.Root, in.Now, pengine.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	fate := FateOf(in.Root, res, res.FindNode("a"))
+	if err := fate.AddLoss(in); err != nil {
+		t.Fatal(err)
+	}
+	if got := fate.String(); !strings.HasPrefix(got, "a is in maintenance") || !strings.HasSuffix(got, "If a is lost:\n  db, vip: "+leftAlone+"\n") {
+		t.Error(got)
+	}
+}
+
 func BenchmarkFailover(b *testing.B) {
 	for _, nodes := range []string{"a b c", "a b c d e f g h i j k l m n o p"} {
 		s := scene{nodes: nodes}
