@@ -223,10 +223,10 @@ func (d describer) period(x *cib.Element) string {
 		return "during " + fields(x.First("date_spec"))
 	}
 	if start != "" && op != "lt" {
-		words = append(words, "from "+start)
+		words = append(words, "from "+d.moment(start))
 	}
 	if end != "" && op != "gt" {
-		words = append(words, "until "+end)
+		words = append(words, "until "+d.moment(end))
 		if t, err := cib.ParseTime(end, d.now); err == nil && t.Before(d.now) {
 			words = append(words, "(expired)")
 		}
@@ -234,6 +234,14 @@ func (d describer) period(x *cib.Element) string {
 		words = append(words, "for "+fields(duration))
 	}
 	return strings.Join(words, " ")
+}
+
+// moment writes a time in UTC, as moves store it, in the local zone like all other times. Other forms stay as they were written.
+func (d describer) moment(text string) string {
+	if t, err := cib.ParseTime(text, d.now); err == nil && strings.HasSuffix(text, "Z") {
+		return t.In(d.now.Location()).Format("2006-01-02 15:04:05 MST")
+	}
+	return text
 }
 
 // fields lists the units of a date_spec or duration.

@@ -2,6 +2,7 @@ package edit
 
 import (
 	"testing"
+	"time"
 
 	"github.com/quorate/quorate/cib"
 )
@@ -19,7 +20,7 @@ func TestConstraintsKeepTheirMeaning(t *testing.T) {
 		{`<rsc_colocation score="INFINITY"><resource_set>` + ab + `<resource_set role="Promoted">` + c + `</rsc_colocation>`, "(a, b) run together; each of (a, b) runs with promoted c"},
 		{`<rsc_location rsc="a" role="Promoted" node="n1" score="100"/>`, "promoted a prefers n1"},
 		{`<rsc_location rsc-pattern="^db" node="n1" score="-INFINITY" resource-discovery="never"/>`, "each resource that matches ^db avoids n1; resource-discovery=never"},
-		{`<rsc_location rsc="a" role="Started"><rule score="INFINITY">` + n3 + `<date_expression operation="lt" end="2999-01-01 00:00:00Z"/></rule></rsc_location>`, "a prefers n3 until 2999-01-01 00:00:00Z (score INFINITY)"},
+		{`<rsc_location rsc="a" role="Started"><rule score="INFINITY">` + n3 + `<date_expression operation="lt" end="2999-01-01 00:00:00Z"/></rule></rsc_location>`, "a prefers n3 until " + time.Date(2999, 1, 1, 0, 0, 0, 0, time.UTC).Local().Format("2006-01-02 15:04:05 MST") + " (score INFINITY)"},
 		{`<rsc_location rsc="a"><rule score="-INFINITY">` + n3 + `<date_expression operation="lt" end="2001-01-01"/></rule></rsc_location>`, "a avoids n3 until 2001-01-01 (expired) (score -INFINITY)"},
 		{`<rsc_location rsc="a"><rule score="-INFINITY" boolean-op="or"><expression attribute="pingd" operation="not_defined"/><expression attribute="pingd" operation="lte" value="0"/></rule></rsc_location>`,
 			"a avoids nodes where pingd is not defined or pingd <= 0 (score -INFINITY)"},
@@ -35,5 +36,12 @@ func TestConstraintsKeepTheirMeaning(t *testing.T) {
 		if got := Constraints(root)[0].Text; got != x[1] {
 			t.Errorf("%s\n got %s\nwant %s", x[0], got, x[1])
 		}
+	}
+}
+
+func TestEndOfAMoveIsInLocalTime(t *testing.T) {
+	d := describer{now: time.Unix(0, 0).In(time.FixedZone("CET", 3600))}
+	if got := d.period(cib.New("date_expression", "operation", "lt", "end", "2999-01-01 23:30:00Z")); got != "until 2999-01-02 00:30:00 CET" {
+		t.Error(got)
 	}
 }
