@@ -7,9 +7,11 @@ import (
 	"fmt"
 	"html/template"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/edit"
 	"github.com/quorate/quorate/pkg/edit/clusterfile"
 )
@@ -31,6 +33,27 @@ type proposal struct {
 
 // Empty tells that there is nothing to do.
 func (p *proposal) Empty() bool { return p.Proposal.Empty() && p.operation.perform == nil }
+
+// ReasonOf says why a step is taken. The summary has Pacemaker's words, which blame the nodes for any stop that has no other cause.
+func (p *proposal) ReasonOf(step pengine.Change) string {
+	rest, vague := strings.CutPrefix(step.Reason, "due to node availability")
+	switch r := p.Plan.Result.Find(step.Resource); {
+	case !vague || !r.OK():
+	case r.Orphan():
+		return "because it is removed" + rest
+	case r.Disabled():
+		return "because it is set to stay stopped" + rest
+	}
+	return rest
+}
+
+// LeftAlone returns the resource that is to be started, stopped or moved, if the cluster would not touch it, or "".
+func (p *proposal) LeftAlone() string {
+	if r := p.Plan.Result.Find(p.Form.Get("resource")); slices.Contains([]string{"start", "stop", "move"}, p.Form.Get("do")) && r.OK() && !r.Managed() {
+		return r.ID()
+	}
+	return ""
+}
 
 // Seen identifies what a preview shows: the version that it is for, and a digest of the change
 // and its objections, which stays the same while others change different things.
@@ -92,6 +115,7 @@ func preview(ctx context.Context, q *question) (*proposal, error) {
 // apply does what was shown: if the request has come to mean something else since, nothing.
 func apply(ctx context.Context, q *question) (*proposal, error) {
 	seen, forced := q.text("for"), q.text("force") != ""
+	try := q.text("untried") == ""
 	for attempts, probe := new(edit.Attempts), true; ; {
 		p, err := propose(ctx, q)
 		if err != nil {
@@ -106,6 +130,12 @@ func apply(ctx context.Context, q *question) (*proposal, error) {
 			return nil, fmt.Errorf("%w: what you saw was for %s, and it is %s now: look again", cib.ErrMoved, version, p.Plan.For)
 		case len(p.Objections) > 0 && !forced:
 			return nil, fmt.Errorf("%w: %s", errInvalid, strings.Join(p.Objections, "; "))
+		}
+		if try && p.RunsPrograms() {
+			if err := tryPrograms(ctx, q, p); err != nil {
+				return nil, err
+			}
+			try = false
 		}
 		probe = probe && (report == nil || len(report.Hazards) > 0) // a probe takes long, and the addresses were free
 		p.done = p.Title

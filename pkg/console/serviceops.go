@@ -90,24 +90,37 @@ func onService(request serviceRequest, preview string) operation {
 		if lvs.Director(want) != nil {
 			q.sequel = awaitDirectors(q, c, o)
 		}
-		return c, tryServices(ctx, q, c)
+		q.release()
+		objections, err := tryServices(ctx, q, c, false)
+		if err != nil {
+			return nil, err
+		}
+		c.Objections = append(c.Objections, objections...)
+		return c, q.compute(ctx)
 	}}
 }
 
-// tryServices adds the objections that the commands find by trying checks and addresses. The daemon does that for the console.
-func tryServices(ctx context.Context, q *question, c *edit.Change) error {
+// tryServices returns the objections that the commands find by trying checks and addresses. The daemon does that for
+// the console. It runs either the checks that are programs, which a preview must not, or the rest.
+func tryServices(ctx context.Context, q *question, c *edit.Change, programs bool) ([]string, error) {
 	op, err := plan.Change(plan.Lasting(c.Live), plan.Lasting(c.Want), c.Title)
 	if op == nil {
-		return err
+		return nil, err
 	}
 	op.Expect = "" // the edit itself is refused if the configuration has moved
-	q.release()
-	objections, err := client.Query[[]string](ctx, q.daemon, &client.Request{Verb: access.VerbTryServices, Edit: cib.EncodeOp(*op), Probe: true})
-	if err != nil {
-		return err
+	return client.Query[[]string](ctx, q.daemon, &client.Request{Verb: access.VerbTryServices, Edit: cib.EncodeOp(*op), Probe: programs})
+}
+
+// RunsPrograms tells that the change has checks which are tried only once it is confirmed.
+func (p *proposal) RunsPrograms() bool { return p.Plan != nil && operate.RunsPrograms(p.Live, p.Want) }
+
+// tryPrograms refuses a confirmed change if no real server passes such a check.
+func tryPrograms(ctx context.Context, q *question, p *proposal) error {
+	objections, err := tryServices(ctx, q, p.Change, true)
+	if len(objections) > 0 {
+		return fmt.Errorf("%w: %s; nothing was changed", errInvalid, strings.Join(objections, "; "))
 	}
-	c.Objections = append(c.Objections, objections...)
-	return q.compute(ctx)
+	return err
 }
 
 // awaitDirectors waits until a change is in force, and fails if it leaves a service without a working server.

@@ -50,7 +50,7 @@ type operation struct {
 	perform func(context.Context, *question, *proposal) (string, error)
 }
 
-// operations has those that are not an [edit.Action].
+// operations has those that are more than an [edit.Action].
 var operations = map[string]operation{
 	"add-server":      onService(addServer, "service-preview"),
 	"add-service":     onService(addService, "service-preview"),
@@ -59,12 +59,14 @@ var operations = map[string]operation{
 	"drain":           onService(drainServer, "drain-preview"),
 	"enable":          onService(enableServer, "enable-preview"),
 	"enable-fencing":  {change: switchFencing("Turn fencing on", true)},
+	"maintenance":     {change: requestedChange, preview: "maintenance-preview"},
 	"remove-server":   onService(removeServer, "drop-preview"),
 	"remove-service":  onService(removeService, "drop-preview"),
 	"set-service":     onService(setService, "service-preview"),
 	"switchover":      {change: planSwitchover, preview: "switchover-preview", perform: switchover},
 	"take-back":       {change: takeBack},
 	"test-fence":      {change: fenceTestChange, perform: testFence},
+	"unmanage":        {change: requestedChange, preview: "maintenance-preview"},
 	"weight":          onService(weighServer, "service-preview"),
 }
 

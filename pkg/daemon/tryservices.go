@@ -24,12 +24,15 @@ func (d *Daemon) tryServices(ctx context.Context, who apiserver.Caller, req *cli
 	}
 	var objections []string
 	if e.after != nil { // otherwise the edit itself says why it does not apply
-		if req.Probe {
-			d.log.Info(fmt.Sprintf("%s tries a change of the virtual services: %.200q", who.User, e.op.Why), "component", "cib")
+		d.log.Info(fmt.Sprintf("%s tries a change of the virtual services: %.200q", who.User, e.op.Why), "component", "cib")
+		if live, want := e.acl.Readable(live), e.acl.Readable(e.after); req.Probe {
+			objections = operate.TryPrograms(ctx, live, want)
+		} else {
+			objections = operate.Preview(ctx, live, want, true)
 		}
-		for _, text := range operate.Objections(ctx, e.acl.Readable(live), e.acl.Readable(e.after), req.Probe) {
-			objections = append(objections, mask.Masker{}.Text(text))
-		}
+	}
+	for i, text := range objections {
+		objections[i] = mask.Masker{}.Text(text)
 	}
 	return apiserver.JSON(objections, nil)
 }

@@ -79,7 +79,8 @@ const (
 	// VerbMetadata takes the name of an installed agent and returns its metadata in Response.XML.
 	VerbMetadata = "metadata"
 	// VerbTryServices is VerbTryEdit for virtual services, and returns the objections as sentences.
-	// With Request.Probe the daemon tries their checks and addresses, which the console has no rights for.
+	// The daemon tries their checks and addresses, which the console has no rights for: with Request.Probe the
+	// checks that run a program, and without it all the rest.
 	VerbTryServices = "try-services"
 )
 

@@ -281,6 +281,7 @@ async function preview(request, origin) {
   } catch (e) {
     if (source) present(ask, errorBody(e));
   }
+  if (origin.matches(".editor")) $(".body", ask).append(element(`<p><button type="button" class="back">Back to the form</button></p>`));
 }
 
 async function apply(form) {
@@ -357,7 +358,7 @@ document.addEventListener("click", (e) => {
     e.preventDefault(); // the link keeps the focus, and gets it back from the view
     busy(link, () => go(link.hash.slice(1)));
   } else if (button) busy(button, () => preview(Object.entries(button.dataset), button));
-  else if (e.target.matches(".close") || (e.target === dialog && beside(dialog, e))) dialog === side ? go("") : ask.close();
+  else if (e.target.matches(".close, .back") || (e.target === dialog && beside(dialog, e))) dialog === side ? go("") : ask.close();
 });
 
 function beside(dialog, { clientX: x, clientY: y }) {

@@ -57,10 +57,8 @@ func natNeeds(setup lvs.Setup, name string, servers []netip.Addr, nets Networks)
 	purpose, note = "route the replies through the active director", "Clients in the real servers' own network cannot use NAT."
 	own := *setup.Find(name)
 	vip := own.Virtual().Addr()
-	for _, s := range append([]lvs.Service{own}, setup.Services...) {
-		if _, gateway := s.Floating(); gateway.IsValid() && s.Virtual().Addr() == vip {
-			return purpose, []string{route + gateway.String()}, note
-		}
+	if gateway := routerOf(setup, &own); gateway.IsValid() {
+		return purpose, []string{route + gateway.String()}, note
 	}
 	remedy := fmt.Sprintf("quorate lvs set %s --gateway FREE-ADDRESS", name)
 	switch subnet, known := nets.Around(vip); {
@@ -70,6 +68,19 @@ func natNeeds(setup lvs.Setup, name string, servers []netip.Addr, nets Networks)
 		return purpose, []string{route + "FREE-ADDRESS"}, fmt.Sprintf("They are not in %s, so first give them a floating router in their own network:\n    %s\n%s", subnet, remedy, note)
 	}
 	return purpose, []string{route + vip.String()}, note
+}
+
+// routerOf returns the gateway of a service, or else of another on the same address. It is invalid without one, and for nil.
+func routerOf(setup lvs.Setup, own *lvs.Service) netip.Addr {
+	if own != nil {
+		for _, s := range append([]lvs.Service{*own}, setup.Services...) {
+			if s.Get("gateway") != "" && s.Virtual().Addr() == own.Virtual().Addr() {
+				_, gateway := s.Floating()
+				return gateway
+			}
+		}
+	}
+	return netip.Addr{}
 }
 
 // needs returns what a real server needs for direct routing or a tunnel.

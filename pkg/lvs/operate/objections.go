@@ -15,8 +15,17 @@ import (
 	"github.com/quorate/quorate/pkg/probe"
 )
 
-// Objections lists the harm that a valid change would do. Only with probe does it use the network.
-func Objections(ctx context.Context, live, want *cib.Element, probe bool) (out []string) {
+// Objections lists the harm that a valid change would do. Only with probe does it use the network and run programs.
+func Objections(ctx context.Context, live, want *cib.Element, probe bool) []string {
+	out := Preview(ctx, live, want, probe)
+	if probe {
+		out = append(out, TryPrograms(ctx, live, want)...)
+	}
+	return out
+}
+
+// Preview is [Objections] without the checks that run a program, which may do anything.
+func Preview(ctx context.Context, live, want *cib.Element, probe bool) (out []string) {
 	before := lvs.Stored(live)
 	after := lvs.Stored(want)
 	reports := lvs.ReadReports(live)
@@ -30,19 +39,17 @@ func Objections(ctx context.Context, live, want *cib.Element, probe bool) (out [
 				out = append(out, fmt.Sprintf("every director would answer for %s in its own network %s; an anycast address must be outside it", a, subnet))
 			}
 		}
-		serves := slices.ContainsFunc(lvs.Only(s.Name, reports), func(r lvs.Report) bool { return slices.ContainsFunc(r.Services, lvs.ServiceReport.Serves) })
-		switch revealed, err := s.WithSecrets(); {
-		case !probe || errors.Is(err, fs.ErrPermission): // only root can try a check that has a secret
-		case err != nil && reflect.DeepEqual(old, &s): // not the doing of this change
-		case err != nil:
-			out = append(out, fmt.Sprintf("every check of %s would fail: %v", s.Name, err))
-		case old != nil && serves && !reflect.DeepEqual(checksOf(*old, true), checksOf(s, true)):
-			if err := anyPasses(ctx, checksOf(revealed, false)); err != nil {
-				out = append(out, fmt.Sprintf("no real server of %s would pass its check, as tried from this node: %v", s.Name, err))
+		if router := routerOf(before, old); router.IsValid() && usesNAT(*old) && usesNAT(s) && lvs.NewEditor(live).Holder(router) != nil && lvs.NewEditor(want).Holder(router) == nil {
+			out = append(out, fmt.Sprintf("no director would have the gateway %s any more; %s is down for as long as its real servers route their replies through that", router, s.Name))
+		}
+		if probe && !reflect.DeepEqual(old, &s) {
+			if _, err := s.WithSecrets(); err != nil && !errors.Is(err, fs.ErrPermission) {
+				out = append(out, fmt.Sprintf("every check of %s would fail: %v", s.Name, err))
 			}
 		}
 	}
 	if probe {
+		out = append(out, try(ctx, slices.DeleteFunc(rechecked(live, want), runsProgram))...)
 		var directors []string
 		for _, r := range reports {
 			directors = append(directors, strings.ToLower(r.Node))
@@ -50,6 +57,61 @@ func Objections(ctx context.Context, live, want *cib.Element, probe bool) (out [
 		out = append(out, AddressObjections(ctx, live, want, directors, "check the address and --nic")...)
 	}
 	return out
+}
+
+// RunsPrograms reports whether [TryPrograms] has anything to run.
+func RunsPrograms(live, want *cib.Element) bool {
+	return slices.ContainsFunc(rechecked(live, want), runsProgram)
+}
+
+// TryPrograms returns the objections that [Preview] leaves out.
+func TryPrograms(ctx context.Context, live, want *cib.Element) []string {
+	return try(ctx, slices.DeleteFunc(rechecked(live, want), func(s lvs.Service) bool { return !runsProgram(s) }))
+}
+
+// rechecked returns the working services whose checks a change alters.
+func rechecked(live, want *cib.Element) []lvs.Service {
+	before, reports := lvs.Stored(live), lvs.ReadReports(live)
+	return slices.DeleteFunc(lvs.Stored(want).Services, func(s lvs.Service) bool {
+		old := before.Find(s.Name)
+		return old == nil || reflect.DeepEqual(old, &s) || reflect.DeepEqual(checksOf(*old, true), checksOf(s, true)) ||
+			!slices.ContainsFunc(lvs.Only(s.Name, reports), func(r lvs.Report) bool { return slices.ContainsFunc(r.Services, lvs.ServiceReport.Serves) })
+	})
+}
+
+func runsProgram(s lvs.Service) bool {
+	return slices.ContainsFunc(checksOf(s, false), func(first probe.Spec) bool {
+		for c := &first; c != nil; c = c.And {
+			if c.Kind == probe.External {
+				return true
+			}
+		}
+		return false
+	})
+}
+
+// try objects to each service of which no server passes its check.
+func try(ctx context.Context, services []lvs.Service) (out []string) {
+	for _, s := range services {
+		revealed, err := s.WithSecrets()
+		if err != nil { // only root can try a check that has a secret; Preview reports one that is missing
+			continue
+		}
+		if err := anyPasses(ctx, checksOf(revealed, false)); err != nil {
+			out = append(out, fmt.Sprintf("no real server of %s would pass its check, as tried from this node: %v", s.Name, err))
+		}
+	}
+	return out
+}
+
+func usesNAT(s lvs.Service) bool {
+	v, _ := s.Compile()
+	for _, r := range v.Reals {
+		if r.Forward == ipvs.Masq {
+			return true
+		}
+	}
+	return false
 }
 
 // rivals tells of an ldirectord that runs the same service from a file.

@@ -70,7 +70,7 @@ func TestVirtualServicesInChromium(t *testing.T) {
 	b.fill(editor, "service", "web", "setting.address", "192.168.71.255:80", "servers", "<b>"+at[0], "checks", "http:/?password=hush")
 	b.click(preview)
 	b.shows("#ask", "<b>")
-	b.click("#ask .close")
+	b.click("#ask .back")
 	b.fill(editor, "servers", at[0]+"\n"+at[1])
 	b.click(preview)
 	objects("broadcast")
@@ -132,6 +132,20 @@ func TestVirtualServicesInChromium(t *testing.T) {
 	b.fill(editor, "checks", "tcp port=81")
 	b.click(preview)
 	objects("would pass its check")
+	// A program is run only once the change is confirmed.
+	b.fill(editor, "checks", `shell:"touch /run/tried; false"`)
+	b.click(preview)
+	b.shows("#ask", "a preview does not run")
+	ran := func() bool { return strings.Contains(g.ok("litsha22", "ls", "/run"), "tried") }
+	if ran() {
+		t.Error("the preview has run the check")
+	}
+	b.click("#ask .apply .main")
+	b.shows("#ask .error", "would pass its check")
+	if !ran() || strings.Contains(g.ok("litsha22", "cibadmin", "-Q", "-o", "resources"), "/run/tried") {
+		t.Error("the check was not run, or is stored although no server passes it")
+	}
+	b.click("#ask .close")
 	b.act(editor+" [name=checks]", `e.value = e.defaultValue + "tcp"`)
 	b.click(editor + " .more summary")
 	b.fill(editor, "setting.fallback", at[1])
