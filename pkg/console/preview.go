@@ -34,17 +34,16 @@ type proposal struct {
 // Empty tells that there is nothing to do.
 func (p *proposal) Empty() bool { return p.Proposal.Empty() && p.operation.perform == nil }
 
-// ReasonOf says why a step is taken. The summary has Pacemaker's words, which blame the nodes for any stop that has no other cause.
+// ReasonOf says why a step is taken. The summary has Pacemaker's words, which blame the nodes for a stop that was asked for.
 func (p *proposal) ReasonOf(step pengine.Change) string {
-	rest, vague := strings.CutPrefix(step.Reason, "due to node availability")
 	switch r := p.Plan.Result.Find(step.Resource); {
-	case !vague || !r.OK():
+	case step.Blocked || !r.OK():
 	case r.Orphan():
-		return "because it is removed" + rest
+		return "because it is removed"
 	case r.Disabled():
-		return "because it is set to stay stopped" + rest
+		return "because it is set to stay stopped"
 	}
-	return rest
+	return step.Reason
 }
 
 // LeftAlone returns the resource that is to be started, stopped or moved, if the cluster would not touch it, or "".
