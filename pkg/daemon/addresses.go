@@ -37,7 +37,10 @@ type addresses struct {
 	any     atomic.Bool
 	// anyQuick tells that an address has the short lifetime, which each confirmation has to renew.
 	anyQuick atomic.Bool
-	plan     atomic.Pointer[exclusion.Plan]
+	// arrived tells that an address has come since the last renewal. Until ntpdUntil, none has the short lifetime.
+	arrived   atomic.Bool
+	ntpdUntil atomic.Int64
+	plan      atomic.Pointer[exclusion.Plan]
 	// lost holds a token when lifetimes ended although the lease goes on.
 	lost  chan struct{}
 	pause renewalPause
@@ -156,6 +159,7 @@ func (a *addresses) run(ctx context.Context) {
 
 // renew sets all lifetimes.
 func (a *addresses) renew() {
+	a.makeRoomForNtpd()
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	leased, kept := map[netip.Addr]bool{}, map[netip.Addr]bool{}
@@ -242,7 +246,7 @@ func (a *addresses) byLifetime(leased map[netip.Addr]bool, usual int) (timed map
 		case plan != nil && plan.Resources[cib.BaseID(resource)].NoLifetime:
 			endless[ip] = true
 			delete(a.ends, ip)
-		case plan != nil && plan.QuickLifetime && a.isQuick(resource):
+		case plan != nil && plan.QuickLifetime && a.isQuick(resource) && ccm.Boottime() >= a.ntpdUntil.Load():
 			seconds := a.quickLifetime(plan.Terms.QuickTakeover)
 			if a.anyQuick.Store(true); timed[seconds] == nil {
 				timed[seconds] = map[netip.Addr]bool{}
@@ -351,6 +355,7 @@ func (a *addresses) hold(op lrmcore.Op) {
 	}
 	a.held[op.Resource] = ip
 	a.any.Store(true)
+	a.arrived.Store(true)
 	a.pause.begin(ccm.Boottime())
 	one := map[netip.Addr]bool{ip: true}
 	if _, may := a.lifetime(); a.stays(op.Resource) {

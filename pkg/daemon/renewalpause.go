@@ -3,11 +3,13 @@ package daemon
 import (
 	"math"
 	"net/netip"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/ccm/agree"
+	"github.com/quorate/quorate/pkg/sys/procfs"
 )
 
 // renewalPause leaves gaps between renewals of lifetimes. Each renewal is a netlink event, and
@@ -87,4 +89,12 @@ func (a *addresses) pausing() bool {
 // just below a whole second, so that a lifetime from then on loses little by rounding.
 func overdueAge(t agree.Timing) time.Duration {
 	return (t.Beat + t.EchoAge).Truncate(time.Second) + 2*time.Second - 100*time.Millisecond
+}
+
+// makeRoomForNtpd gives quick addresses the long lifetime during the gaps that follow a new address, if ntpd
+// runs here. The short one allows no gap.
+func (a *addresses) makeRoomForNtpd() {
+	if a.anyQuick.Load() && a.arrived.Swap(false) && slices.ContainsFunc(procfs.PIDs(), func(pid int) bool { return procfs.Name(pid) == "ntpd" }) {
+		a.ntpdUntil.Store(ccm.Boottime() + int64(2*longestGap))
+	}
 }

@@ -83,8 +83,6 @@ var (
 	LifetimeDisturbsNTP = resources.declare(Kind{code: "address-lifetime", level: Warning, meaning: "an address's [lifetime](exclusion.md#address-lifetimes) disturbs ntpd or dnsmasq",
 		args: "node addresses deadtime seconds otherwise", subject: "node", remedy: "set deadtime to at least $seconds, or use chrony$otherwise",
 		text: "ntpd on $node may never answer on $addresses: it looks for new addresses after two seconds without a change, and at deadtime $deadtime their lifetimes are renewed more often"})
-	QuickLifetimeDisturbsNTP = LifetimeDisturbsNTP.variant(Kind{args: "node addresses", remedy: "use chrony, or remove address_deadtime from ha.cf",
-		text: "ntpd on $node may never answer on $addresses: it looks for new addresses after two seconds without a change, and with address_deadtime and a watchdog or fence device their lifetimes are renewed more often"})
 	LifetimeHandedOut = LifetimeDisturbsNTP.variant(Kind{args: "node addresses otherwise", remedy: "write the prefix in dhcp-range instead$otherwise",
 		text: "dnsmasq on $node has a dhcp-range with constructor:, which hands the lifetime of $addresses, a few seconds, to its clients"})
 	LifetimeMayBeHandedOut = LifetimeDisturbsNTP.variant(Kind{args: "node addresses error", remedy: "make sure that no dhcp-range has constructor:",

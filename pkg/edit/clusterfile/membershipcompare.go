@@ -34,7 +34,8 @@ func (m Membership) Wanted(file string, r Running) (c adminapi.Change, ds []diag
 	timers := m.GivenTimers()
 	if m.at["nodes"] != 0 { // a timer that was deleted from the file gets the value of a new cluster
 		for _, name := range r.TimersApplied {
-			timers[name] = m.firstTimers()[name]
+			first := m.firstTimers()
+			timers[name] = cmp.Or(first[name], first["deadtime"]) // the default of address_deadtime
 		}
 	}
 	if len(timers) > 0 {

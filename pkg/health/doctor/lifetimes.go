@@ -13,8 +13,6 @@ import (
 
 	"github.com/quorate/quorate/agents"
 	"github.com/quorate/quorate/pengine"
-	"github.com/quorate/quorate/pkg/client/adminapi"
-	"github.com/quorate/quorate/pkg/config/hacf"
 	"github.com/quorate/quorate/pkg/finding"
 	"github.com/quorate/quorate/pkg/health"
 	"github.com/quorate/quorate/pkg/node/exclusion"
@@ -37,24 +35,6 @@ func neighbours() programs {
 		}
 	}
 	return found
-}
-
-// quickLifetimes names ntpd if the lifetimes of some addresses follow address_deadtime.
-func (in inspector) quickLifetimes(conf *hacf.Config, running func() programs) {
-	timing, err := adminapi.Timing(conf)
-	if err != nil || timing.Quick.Takeover == 0 || conf.Deadtime < ntpdDeadtime || running()["ntpd"] == nil {
-		return
-	}
-	rules, err := exclusion.Read(in.Root, in.Name, exclusion.Requirements(in.Root), time.Now())
-	if err != nil { // the check of the resources has reported it
-		return
-	}
-	s := exclusion.Situation{Means: exclusion.Means{Timing: timing, Watchdog: conf.Watchdog != ""}, Voters: len(conf.Nodes) + len(conf.Arbiters)}
-	plan := rules.Plan(s, rules.Want(s, func() []string { return nil }))
-	ids := slices.DeleteFunc(slices.Clone(plan.Terms.Quick), func(id string) bool { return rules.Resources[id].NoLifetime || rules.Resources[id].Serves })
-	if plan.QuickLifetime && len(ids) > 0 {
-		in.Findings.Add(finding.QuickLifetimeDisturbsNTP, in.Name, strings.Join(ids, ", "))
-	}
 }
 
 // lifetimes names the programs that suffer from the lifetimes of this node's addresses.

@@ -46,7 +46,6 @@ func (in inspector) resources(ctx context.Context, conf *hacf.Config) {
 	in.fenceDevices(ctx, res)
 	if conf != nil {
 		in.lifetimes(res, conf.Deadtime, conf.CRM.Enabled(), neighbours())
-		in.quickLifetimes(conf, neighbours)
 	}
 	for _, instances := range health.Primitives(res) {
 		r := instances[0]

@@ -32,7 +32,7 @@ type Plan struct {
 	Grace    time.Duration `json:"grace"`
 	Watchdog time.Duration `json:"watchdog,omitempty"`
 	Lead     Lead          `json:"lead,omitzero"`
-	// QuickLifetime has the kernel enforce the deadline of quick addresses. So short a lifetime disturbs ntpd and needs
+	// QuickLifetime has the kernel enforce the deadline of quick addresses. So short a lifetime needs
 	// many renewals, so it is used only where exclusion outlasts both daemon and guard: with a watchdog or a fence device.
 	QuickLifetime bool `json:"quick_lifetime,omitempty"`
 }
