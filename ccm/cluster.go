@@ -67,6 +67,8 @@ type View struct {
 	ExpiredFor map[string]time.Duration `json:"-"`
 	// LastView is that of [agree.View].
 	LastView map[string]uint64 `json:"-"`
+	// MissedBefore is that of [agree.View].
+	MissedBefore uint64 `json:"-"`
 	// Machines is that of [agree.View].
 	Machines map[string]uint32 `json:"-"`
 }

@@ -207,16 +207,18 @@ type Machine struct {
 	joined   Ballot // rule 6
 	joinedAt int64
 	maxSeen  uint64
-	newStore bool          // the state does not record this node's store
-	round    *round        // what this node proposes or leads
-	held     []heldPropose // by proposer
-	want     int64         // since when another view is wanted, 0: it is not
-	wantSet  bool
-	backoff  int64
-	failedM  []Member // what the last failed round proposed, and how often it failed
-	noQuorum refusedSet
-	declined Voters // those of the state that [Machine.declines]
-	failures int
+	// missedBefore is [View].MissedBefore.
+	missedBefore uint64
+	newStore     bool          // the state does not record this node's store
+	round        *round        // what this node proposes or leads
+	held         []heldPropose // by proposer
+	want         int64         // since when another view is wanted, 0: it is not
+	wantSet      bool
+	backoff      int64
+	failedM      []Member // what the last failed round proposed, and how often it failed
+	noQuorum     refusedSet
+	declined     Voters // those of the state that [Machine.declines]
+	failures     int
 
 	inst    Ballot // the installed view
 	instM   []Member

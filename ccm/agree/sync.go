@@ -37,6 +37,9 @@ func (m *Machine) adopt(s *Snapshot) {
 	if r.promises[m.newest()].Stamped.IsZero() {
 		m.rep.recordMissing()
 	}
+	if !own {
+		m.missedBefore = r.ballot.Number
+	}
 	m.noteFormerMembers(r.promises[m.newest()].Stamped)
 	m.stamped, m.targetOK = r.ballot, false
 	m.learnVoters()
@@ -136,6 +139,7 @@ func (m *Machine) onSync(p *peer, msg *Sync) {
 		if msg.Same {
 			m.persistStamp()
 		} else {
+			m.missedBefore = b.Number
 			m.persistWhole()
 		}
 	}

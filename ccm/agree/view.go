@@ -43,6 +43,9 @@ type View struct {
 	// LastView is the number of the newest ballot that each node took part in, as far as the
 	// states tell that this node has adopted. The members may have forgotten that view.
 	LastView map[string]uint64
+	// MissedBefore is the number of the last ballot in which this node had to take over another's state. It has
+	// been in all ballots that opened since, because each leaves a newer state than its non-members have.
+	MissedBefore uint64
 	// Machines is the [Config].Machine of each member that has told it.
 	Machines map[string]uint32
 }
@@ -145,6 +148,7 @@ func (m *Machine) settleView() {
 		next.ExpiredFor = m.expiredFor(next.Lost)
 	}
 	next.LastView, next.Machines = maps.Clone(m.lastView), m.machinesOf(next.Members)
+	next.MissedBefore = m.missedBefore
 	m.view = next
 	m.event(ViewEvent{View: next})
 }

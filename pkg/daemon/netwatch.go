@@ -24,7 +24,7 @@ func newNetwatch(executor *lrm.Config, lease *guard.Guard, managed func(resource
 	}
 	w := netwatch.New(netwatch.Config{
 		Self: executor.Self, Log: log.With("component", "netwatch"), Heartbeats: heartbeats, Restarted: restarted,
-		Now: ccm.Boottime, LeaseBegan: lease.LeaseBegan, LeaseEnd: lease.State.Stop, Lifetime: executor.Lifetime, Managed: managed, Apart: apart,
+		Now: ccm.Boottime, LeaseBegan: lease.LeaseBegan, LeaseEnd: lease.FirstLeaseEnd, Lifetime: executor.Lifetime, Managed: managed, Apart: apart,
 		Publish:   func(value string) { set(pengine.NoCarrierAttribute, value) },
 		NoCarrier: func(resources []string) error { return agents.NoteNoCarrier(executor.RunDir, resources) },
 	})

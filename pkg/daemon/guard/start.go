@@ -76,7 +76,9 @@ type Guard struct {
 	told    *Instructions // what the file has
 	toldCut int64
 	began   atomic.Int64 // see LeaseBegan
-	petted  time.Time    // when petFor last did
+	// shorter is by how much the lease of quick addresses ends earlier.
+	shorter atomic.Int64
+	petted  time.Time // when petFor last did
 	opts    Options
 	log     *slog.Logger
 	page    *os.File // the state's memory, for a guard that is started again
@@ -304,7 +306,7 @@ func (g *Guard) pause() bool {
 // one store to memory, and a byte in a pipe where the guard waits for it.
 func (g *Guard) SetLease(stop int64) {
 	p := g.State.p
-	if now := ccm.Boottime(); now >= p.stop.Load() {
+	if now := ccm.Boottime(); now >= g.FirstLeaseEnd() {
 		g.began.Store(now)
 	}
 	p.stop.Store(stop)
@@ -325,7 +327,10 @@ func (g *Guard) SetLease(stop int64) {
 	}
 }
 
-// LeaseBegan returns since when the lease has had no gap, or 0 if it was inherited without one.
+// FirstLeaseEnd returns the end of the shortest lease: that of quick addresses, if there are any.
+func (g *Guard) FirstLeaseEnd() int64 { return g.State.Stop() - g.shorter.Load() }
+
+// LeaseBegan returns since when that lease has had no gap, or 0 if it was inherited without one.
 func (g *Guard) LeaseBegan() int64 { return g.began.Load() }
 
 // Missing says why this node has no guard at the moment, or "".
@@ -363,6 +368,9 @@ func (g *Guard) Instruct(in Instructions) error {
 	path := filepath.Join(g.opts.RunDir, keepName)
 	if err = writeKeep(path, b); err == nil {
 		g.told = &in
+		if in.Plan != nil {
+			g.shorter.Store(int64(in.Plan.QuickLeaseEnd()))
+		}
 		if w := g.pipe.Load(); in.Plan != nil && g.State.p.lead.Swap(int64(in.Plan.Lead.Deadline)) < int64(in.Plan.Lead.Deadline) && w != nil {
 			_, _ = w.Write([]byte{1}) // its next look may be too late now
 		}

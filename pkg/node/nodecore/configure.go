@@ -116,7 +116,7 @@ func (n *Node) instruct(terms exclusion.Terms) bool {
 	plan := n.rules.Plan(n.situation(), n.withSearch(terms))
 	if old := n.cfg.Inherited.Plan; old != nil { // its lease is still the one that counts
 		plan.Bound, plan.Grace = min(plan.Bound, old.Bound), min(plan.Grace, old.Grace)
-		plan.Lead = exclusion.Lead{Force: max(plan.Lead.Force, old.Lead.Force), Deadline: max(plan.Lead.Deadline, old.Lead.Deadline)}
+		plan.Lead = old.Lead
 	}
 	n.pub.inForce = terms
 	if n.pub.guardErr == nil && n.plan != nil && n.plan.Equal(plan) {

@@ -198,13 +198,12 @@ func (n *Node) addressFate() lrmcore.AddressFate {
 	return cmp.Or(n.moved(), lrmcore.AddressesReturn)
 }
 
-// moved tells which withdrawn addresses another node may have. This node cannot know whether
-// it was an absent member between two views, so quick addresses return only within one.
+// moved tells which withdrawn addresses another node may have.
 func (n *Node) moved() lrmcore.AddressFate {
 	switch r := &n.release; {
 	case r.running && n.joinedAt.After(r.since):
 		return lrmcore.AddressesMoved
-	case r.running && !r.quickSince.IsZero() && n.viewSince.After(r.quickSince):
+	case r.running && !r.quickSince.IsZero() && n.rejoinedAt().After(r.quickSince):
 		return lrmcore.QuickMoved
 	}
 	return lrmcore.AddressesWait

@@ -91,6 +91,9 @@ type Node struct {
 	// absent are those of the last view with quorum, and returnedIn is the last view in which such a member was back.
 	absent     []string
 	returnedIn uint64
+	// missedBefore is that of the last view with quorum, and missedAt when it changed.
+	missedBefore uint64
+	missedAt     time.Time
 	// inheritsLease: the daemon before this one had a lease.
 	inheritsLease bool
 
@@ -311,7 +314,7 @@ func (n *Node) View(v ccm.View) {
 	}
 	if v.Quorum {
 		n.rejoined(v, now)
-		n.noteReturns(v)
+		n.noteReturns(v, now)
 		for _, m := range v.Members {
 			if !n.HasMet(m.Name) {
 				n.met = append(n.met, m.Name)

@@ -36,7 +36,7 @@ func (n *Node) quickDue() time.Time {
 // quickOver reports whether that time has come, and concerns this node.
 func (n *Node) quickOver(now time.Time) bool {
 	due := n.quickDue()
-	return !due.IsZero() && !now.Before(due) && len(n.heldQuick()) > 0
+	return !due.IsZero() && !now.Before(due) && (n.release.running && !n.release.quickSince.IsZero() || len(n.heldQuick()) > 0)
 }
 
 // followEarly is [Node.follow] for the quick addresses alone.
@@ -61,16 +61,18 @@ func (n *Node) servesQuick() bool {
 }
 
 // rejoinedAt is when this node last learnt of a view before which another one may have taken its addresses over.
-// It cannot know whether it was an absent member between two views.
 func (n *Node) rejoinedAt() time.Time {
-	if len(n.plan.Terms.Quick) > 0 {
-		return n.viewSince
+	if len(n.plan.Terms.Quick) > 0 && n.missedAt.After(n.joinedAt) {
+		return n.missedAt
 	}
 	return n.joinedAt
 }
 
 // noteReturns takes a view with quorum.
-func (n *Node) noteReturns(v ccm.View) {
+func (n *Node) noteReturns(v ccm.View, now time.Time) {
+	if v.MissedBefore != n.missedBefore {
+		n.missedBefore, n.missedAt = v.MissedBefore, now
+	}
 	if slices.ContainsFunc(v.Present(), func(m ccm.Member) bool { return slices.Contains(n.absent, m.Name) }) {
 		n.returnedIn = v.Instance.Number
 	}

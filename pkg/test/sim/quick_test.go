@@ -85,6 +85,16 @@ func TestAddressMovesBeforeItsNodeIsLost(t *testing.T) {
 	}
 }
 
+// A reload with other timers changes the length of the lease, from whose end the deadline of the address is counted.
+func TestAddressStaysDuringAChangeOfTimers(t *testing.T) {
+	script := quickSetups[0] + defaults
+	_, owners, _ := afterFault(t, script+"end at 60s", Options{Seed: 1})
+	story, _, r := afterFault(t, script+fmt.Sprintf("at 60s reload %[1]s deadtime 30s\nat 70s reload %[1]s deadtime 5s\nend at 80s", owners["ip"]), Options{Seed: 1})
+	if at := firstAt(story, "ip is active"); at != 0 || r.Violation != nil {
+		t.Error(at, r.Violation)
+	}
+}
+
 func TestFencedPairMovesNoAddressEarly(t *testing.T) {
 	script := "nodes 2\nservices fencing device policy stop release-timeout 0s\n" + defaults + "at 60s cut n1 n2 for 5s\nat 80s freeze n1 for 3s\nat 90s hang n2 for 3s\nend at 2m"
 	story, _, r := afterFault(t, script, Options{Seed: 1})
