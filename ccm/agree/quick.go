@@ -79,10 +79,11 @@ func (m *Machine) ballotRow() uint64 {
 // been heard again. After an outage of the whole network they follow within a heartbeat.
 func (m *Machine) outageEnds(set uint64) int64 {
 	end := int64(-Never)
-	if slices.ContainsFunc(m.instM, func(x Member) bool { return m.bits[x.Name]&set == 0 }) {
+	awaited := func(p *peer) bool { return p.alive && p.bit&set == 0 && hasMember(m.instM, p.name) }
+	if slices.ContainsFunc(m.order, awaited) && m.longestQuick() > 0 {
 		for _, p := range m.order {
-			if p.bit&set != 0 && p.back != 0 {
-				end = max(end, p.back+m.t.k+m.t.k/4)
+			if p.bit&set != 0 {
+				end = max(end, max(p.back, p.resumed)+m.t.k+m.t.k/4)
 			}
 		}
 	}

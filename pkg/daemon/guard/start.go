@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pkg/node/exclusion"
 	"github.com/quorate/quorate/pkg/sys/bounded"
 	"github.com/quorate/quorate/pkg/sys/realtime"
@@ -76,8 +77,8 @@ type Guard struct {
 	told    *Instructions // what the file has
 	toldCut int64
 	began   atomic.Int64 // see LeaseBegan
-	// shorter is by how much the lease of quick addresses ends earlier.
-	shorter atomic.Int64
+	// quick has the periods of quick addresses, or is nil.
+	quick   atomic.Pointer[agree.Periods]
 	petted  time.Time // when petFor last did
 	opts    Options
 	log     *slog.Logger
@@ -309,6 +310,9 @@ func (g *Guard) SetLease(stop int64) {
 	if now := ccm.Boottime(); now >= g.FirstLeaseEnd() {
 		g.began.Store(now)
 	}
+	if q := g.quick.Load(); q != nil { // the plan may still be for an inherited lease of another length
+		p.lead.Store(max(1, p.lease.Load()-int64(q.Lease+q.StopBound)))
+	}
 	p.stop.Store(stop)
 	if p.want.Load() != 0 && p.want.Swap(0) != 0 {
 		if w := g.pipe.Load(); w != nil {
@@ -328,7 +332,12 @@ func (g *Guard) SetLease(stop int64) {
 }
 
 // FirstLeaseEnd returns the end of the shortest lease: that of quick addresses, if there are any.
-func (g *Guard) FirstLeaseEnd() int64 { return g.State.Stop() - g.shorter.Load() }
+func (g *Guard) FirstLeaseEnd() int64 {
+	if q := g.quick.Load(); q != nil {
+		return g.State.Stop() - g.State.p.lead.Load() - int64(q.StopBound)
+	}
+	return g.State.Stop()
+}
 
 // LeaseBegan returns since when that lease has had no gap, or 0 if it was inherited without one.
 func (g *Guard) LeaseBegan() int64 { return g.began.Load() }
@@ -368,8 +377,10 @@ func (g *Guard) Instruct(in Instructions) error {
 	path := filepath.Join(g.opts.RunDir, keepName)
 	if err = writeKeep(path, b); err == nil {
 		g.told = &in
-		if in.Plan != nil {
-			g.shorter.Store(int64(in.Plan.QuickLeaseEnd()))
+		if in.Plan != nil && len(in.Plan.Terms.Quick) > 0 {
+			g.quick.Store(new(agree.PeriodsOf(in.Plan.Terms.QuickTakeover)))
+		} else {
+			g.quick.Store(nil)
 		}
 		if w := g.pipe.Load(); in.Plan != nil && g.State.p.lead.Swap(int64(in.Plan.Lead.Deadline)) < int64(in.Plan.Lead.Deadline) && w != nil {
 			_, _ = w.Write([]byte{1}) // its next look may be too late now

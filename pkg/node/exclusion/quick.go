@@ -76,14 +76,6 @@ func leadOf(t Terms, lease time.Duration) Lead {
 	return Lead{Force: deadline + min(quick.StopBound, addressReserve(quick.StopBound, len(t.Quick))), Deadline: deadline}
 }
 
-// QuickLeaseEnd is how long before the lease that of quick addresses ends, 0 without any.
-func (p *Plan) QuickLeaseEnd() time.Duration {
-	if len(p.Terms.Quick) == 0 {
-		return 0
-	}
-	return p.Lead.Deadline + agree.PeriodsOf(p.Terms.QuickTakeover).StopBound
-}
-
 // addressReserve is the part of a stop bound that is kept for the removal of so many addresses.
 func addressReserve(bound time.Duration, count int) time.Duration {
 	return max(bound/20, min(bound/2, 100*time.Millisecond)) + time.Duration(count)*time.Millisecond

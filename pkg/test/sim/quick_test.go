@@ -73,7 +73,7 @@ func TestAddressMovesBeforeItsNodeIsLost(t *testing.T) {
 			seed := uint64(i)
 			script := setup + defaults + before
 			_, owners, _ := afterFault(t, script+"end at 60s", Options{Seed: seed})
-			script += fmt.Sprintf("at 60s crash %s\nend at 90s", owners["ip"])
+			script += fmt.Sprintf("at 60s crash %s\nend at 105s", owners["ip"])
 			story, _, r := afterFault(t, script, Options{Seed: seed})
 			if at := firstAt(story, "ip is active"); r.Violation != nil || at < 60.9 || at > 61.45 {
 				t.Errorf("seed %d: the address is back at %v s; %v\n%s", seed, at, r.Violation, script)
