@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -76,8 +77,8 @@ func build() error {
 	if err := os.Chmod(dir, 0o755); err != nil {
 		return err
 	}
-	bin := filepath.Join(dir, "quorate")
-	flags, env := []string{"build", "-o", bin}, "CGO_ENABLED=0"
+	bin, linked := filepath.Join(dir, "quorate"), filepath.Join(dir, "linked")
+	flags, env := []string{"build", "-o", linked}, "CGO_ENABLED=0"
 	if os.Getenv(raced) != "" {
 		flags, env = append(flags, "-race"), "CGO_ENABLED=1"
 	}
@@ -85,6 +86,14 @@ func build() error {
 	cmd.Env = append(os.Environ(), env)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("go build: %w\n%s", err, out)
+	}
+	// The kernel caches a file in pieces as large as its writes, and maps a whole piece at each page fault.
+	// Fixed small writes keep a daemon's resident size from varying by 15 MB with how the linker wrote the file.
+	if out, err := exec.Command("dd", "if="+linked, "of="+bin, "bs=64k").CombinedOutput(); err != nil {
+		return fmt.Errorf("dd: %w\n%s", err, out)
+	}
+	if err := errors.Join(os.Chmod(bin, 0o755), os.Remove(linked)); err != nil {
+		return err
 	}
 	list, err := exec.Command(bin, "--list").Output()
 	if err != nil {
