@@ -104,6 +104,7 @@ func printTiming(w io.Writer, t agree.Timing) error {
 	if q := t.Quick; q.Takeover > 0 {
 		row("address lease", "", q.Lease, "L for addresses that no service needs")
 		row("address takeover", "", q.Takeover, "T for them: address_deadtime")
+		row("address pause", "", q.Lease-2*t.Beat, "how long a node may stand still and keep them")
 	}
 	row("drift", "", t.Drift(), fmt.Sprintf("of it for clocks that differ in their rates by %g %%", agree.MaxDrift*100))
 	row("left", "", t.Slack(), "T - (L + S)(1 + drift): for timers that fire late")

@@ -7,7 +7,10 @@ import (
 	"fmt"
 	"net/netip"
 	"strings"
+	"time"
 	"unicode"
+
+	"github.com/quorate/quorate/pkg/config/hacf"
 )
 
 // Node is a member with its address on the heartbeat link.
@@ -26,13 +29,14 @@ type Plan struct {
 	arbiter  string            // the one of Nodes that only votes, or ""
 	signOnly bool              // from an older release, whose key does not encrypt
 	longLog  bool              // from an older release, whose ha.cf has no style of the log
+	quick    time.Duration     // its address_deadtime, or 0
 	copied   map[string][]byte // for a later node: the files of a member, by name
 	kept     []string          // the files that exist, and stay
 }
 
 // NewPlan makes a plan with a key of 32 random bytes. nodes are NAME=ADDRESS.
 func NewPlan(nodes []string, iface string) (*Plan, error) {
-	p := &Plan{Interface: iface}
+	p := &Plan{Interface: iface, quick: hacf.NewAddressDeadtime}
 	seen := map[string]bool{}
 	for _, arg := range nodes {
 		name, addr, ok := strings.Cut(arg, "=")
@@ -100,7 +104,11 @@ func (p *Plan) HACF() string {
 		}
 		fmt.Fprintf(&b, "%s\t%s\n", directive, n.Name)
 	}
-	b.WriteString("\nkeepalive\t1\nwarntime\t4\ndeadtime\t10\ninitdead\t60\n\n")
+	b.WriteString("\nkeepalive\t1\nwarntime\t4\ndeadtime\t10\n")
+	if p.quick > 0 {
+		fmt.Fprintf(&b, "address_deadtime\t%dms\n", p.quick.Milliseconds())
+	}
+	b.WriteString("initdead\t60\n\n")
 	for _, n := range p.Nodes {
 		directive := "ucast"
 		if a, err := netip.ParseAddr(n.Address); err == nil && a.Is6() {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/pkg/config/authkeys"
 	"github.com/quorate/quorate/pkg/config/hacf"
@@ -32,12 +33,13 @@ type token struct {
 	Arbiter       string            `json:"arbiter,omitempty"`
 	Cluster       string            `json:"cluster,omitempty"`
 	BriefLog      bool              `json:"brief,omitempty"`
+	Quick         time.Duration     `json:"quick,omitempty"`
 	Files         map[string][]byte `json:"files,omitempty"`
 }
 
 // Token is the text from which join makes the same plan. It holds the key.
 func (p *Plan) Token() string {
-	t := token{Nodes: p.Nodes, Interface: p.Interface, EncryptingKey: p.Secret, Arbiter: p.arbiter, Cluster: p.cluster, Files: p.copied, BriefLog: !p.longLog && p.copied == nil}
+	t := token{Nodes: p.Nodes, Interface: p.Interface, EncryptingKey: p.Secret, Arbiter: p.arbiter, Cluster: p.cluster, Files: p.copied, BriefLog: !p.longLog && p.copied == nil, Quick: p.quick}
 	if p.signOnly {
 		t.SigningKey, t.EncryptingKey = p.Secret, ""
 	}
@@ -67,7 +69,7 @@ func ParseToken(text string) (*Plan, error) {
 	if json.NewDecoder(bytes.NewReader(b[:n])).Decode(&t) != nil {
 		return nil, ErrToken
 	}
-	p := &Plan{Nodes: t.Nodes, Interface: t.Interface, Secret: t.EncryptingKey, arbiter: t.Arbiter, cluster: t.Cluster, longLog: !t.BriefLog}
+	p := &Plan{Nodes: t.Nodes, Interface: t.Interface, Secret: t.EncryptingKey, arbiter: t.Arbiter, cluster: t.Cluster, longLog: !t.BriefLog, quick: t.Quick}
 	if t.SigningKey != "" {
 		p.Secret, p.signOnly = t.SigningKey, true
 	}

@@ -7,6 +7,9 @@ import (
 	"time"
 )
 
+// NewAddressDeadtime is the address_deadtime that a new cluster is given.
+const NewAddressDeadtime = 1250 * time.Millisecond
+
 // Defaults of Heartbeat 2.1.3.
 const (
 	DefaultKeepalive = time.Second

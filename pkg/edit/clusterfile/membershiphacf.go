@@ -84,6 +84,9 @@ func (m Membership) firstTimers() adminapi.Timers {
 	keep := cmp.Or(given["keepalive"], min(time.Second, (dead/5).Round(time.Millisecond)))
 	warn := max(dead*2/5, min(2*keep, (keep+dead)/2)).Round(time.Millisecond)
 	t := adminapi.Timers{"keepalive": keep, "warntime": warn, "deadtime": dead, "initdead": max(time.Minute, dead)}
+	if given["deadtime"] == 0 && given["keepalive"] == 0 { // who names these knows how long the machines may pause
+		t["address_deadtime"] = hacf.NewAddressDeadtime
+	}
 	maps.Copy(t, given)
 	return t
 }

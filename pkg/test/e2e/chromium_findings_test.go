@@ -221,6 +221,7 @@ func TestFailingUnitInChromium(t *testing.T) {
 	b.mend("Retry shop")
 	b.confirm("shop")
 	c.says(here, node.entering("systemctl", "show", "-p", "ActiveState", "shop"), "ActiveState=active")
+	c.eventuallyPrints(here, "quorate status", "running on "+here) // systemd knows it before the cluster does
 
 	b.click(`[data-do=standby]`)
 	b.shows("#ask .warn", "shop would be stopped and not started anywhere")
