@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pkg/client/adminapi"
@@ -217,4 +218,14 @@ func FuzzMembership(f *testing.F) {
 			t.Errorf("%q gives %q", text, lines)
 		}
 	})
+}
+
+func TestNewClusterHasQuickAddressesUnlessItsTimersAreGiven(t *testing.T) {
+	for timers, want := range map[string]time.Duration{
+		"{}": 1250 * time.Millisecond, "{initdead: 30}": 1250 * time.Millisecond, "{deadtime: 30}": 0, "{keepalive: 2}": 0, "{deadtime: 30, address_deadtime: 3}": 3 * time.Second,
+	} {
+		if got := membershipFile(t, twoNodes+"timers: "+timers).Membership().firstTimers()["address_deadtime"]; got != want {
+			t.Errorf("%s: address_deadtime %v, want %v", timers, got, want)
+		}
+	}
 }
