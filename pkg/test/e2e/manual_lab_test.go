@@ -63,7 +63,8 @@ func (m *manualLab) installNginx(directive string, names ...string) string {
 		m.write(name, "/var/lib/nginx/nginx.conf", "user root;\npid /run/nginx.pid;\nerror_log /var/log/nginx/error.log;\nevents {}\nhttp { server {\nlisten 80;\n"+directive+"; } }\n", 0o644)
 		m.ok(name, "mkdir", "/var/log/nginx")
 	}
-	return "ocf:heartbeat:nginx configfile=/var/lib/nginx/nginx.conf"
+	// Unlike the unit, this agent stops in steps of a second. On a busy machine that outlasts the default deadline, which is a finding.
+	return "ocf:heartbeat:nginx configfile=/var/lib/nginx/nginx.conf --meta release-timeout=30s"
 }
 
 var (
