@@ -314,6 +314,8 @@ func (a *assessment) destinations(gaps gaps) {
 			f := &Failover{From: l.Node, Outcome: e.Outcome, To: e.To}
 			f.Checked = len(e.To) > 0 && !slices.ContainsFunc(e.To, func(node string) bool { return gaps.of(node, r.ID).Text != "" })
 			switch {
+			case a.Local != nil && slices.ContainsFunc(e.To, func(node string) bool { return slices.Contains(a.Local.View.Absent, node) }):
+				continue // the analysis counts on a node that may be lost in a moment
 			case e.Outcome == loss.Tied:
 			case l.NoQuorum != "" && !slices.Contains(a.WithoutQuorum, r.ID):
 				f.Needs = "quorum"

@@ -39,7 +39,7 @@ type Entry struct {
 	Causes    []string  `json:"causes,omitempty"`
 	Decisions []string  `json:"decisions,omitempty"`
 	Seconds   float64   `json:"seconds"`
-	// Unowned is how long the resources of a lost node had no owner, counted from its last heartbeat.
+	// Unowned is the longest time that a resource of a lost node had no owner, counted from its last heartbeat.
 	Unowned float64 `json:"unowned_seconds,omitempty"`
 	// Successors are the nodes that have taken a resource or its promoted role over after a failure.
 	Successors []string `json:"successors,omitempty"`

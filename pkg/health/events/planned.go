@@ -61,8 +61,8 @@ func onlyAvoids(name, was, is string) bool {
 		!slices.ContainsFunc(strings.Fields(is), func(word string) bool { return strings.Contains(word, ":") && !slices.Contains(before, word) })
 }
 
-// tookOver reports whether a resource, or its promoted role, has gone from a node that is lost to another.
-func tookOver(was, is *summary) bool {
+// tookOver reports whether a resource, or its promoted role, has gone from a node that is lost, or one of absent, to another.
+func tookOver(was, is *summary, absent ...string) bool {
 	if was == nil || is == nil {
 		return false
 	}
@@ -71,7 +71,7 @@ func tookOver(was, is *summary) bool {
 		if len(old.Promoted) > 0 {
 			owners, successors = old.Promoted, now.Promoted
 		}
-		if len(owners) == 1 && is.node(owners[0]) == nil && len(successors) > 0 {
+		if len(owners) == 1 && (is.node(owners[0]) == nil || slices.Contains(absent, owners[0])) && len(without(successors, absent)) > 0 {
 			return true
 		}
 	}

@@ -75,8 +75,9 @@ type trouble struct {
 	unplanned bool
 	// restarted tells that a member has a new daemon without having left. If no resource was touched, it was restarted in place.
 	restarted bool
-	// lastHeard is the last sign of life of a node that was lost.
+	// lastHeard is the last sign of life of a node that was lost or absent.
 	lastHeard time.Time
+	absence   absence
 }
 
 // Open reports whether this node must keep looking to see an incident end.
@@ -94,11 +95,12 @@ func (t *Tracker) Rest(s Snapshot) {
 // node, as the DC, has ended an incident.
 func (t *Tracker) Observe(s Snapshot) (entries []Entry, rested bool) {
 	if t.leaving == nil {
-		t.before, t.leaving = s, map[string]bool{}
+		t.before, t.last, t.leaving = s, s, map[string]bool{}
 	}
 	if !t.begun.IsZero() && t.view.DC != t.Self && s.Time.Sub(t.changed) > longest {
 		t.Rest(t.last) // the DC's word of the end has not arrived
 	}
+	last := t.last
 	t.last = s
 	if s.Changed || s.View.Instance != t.view.Instance {
 		// What a member saw long ago is not the beginning of what it now takes over.
@@ -111,6 +113,7 @@ func (t *Tracker) Observe(s Snapshot) (entries []Entry, rested bool) {
 		return nil, false
 	}
 	hadQuorum := t.view.Quorum
+	t.noteAbsence(t.view, last, s)
 	t.membership(s)
 	requested, forced := requests(s.Root)
 	for _, cause := range requested {
@@ -159,16 +162,29 @@ func (t *Tracker) id(at time.Time) string { return fmt.Sprintf("%s-%x", t.Self, 
 
 func (t *Tracker) describe(s *Snapshot) Entry {
 	var decisions, causes []string
-	if work := func() { decisions, causes = compare(&t.before, s, t.causes) }; t.Compute != nil {
+	var early bool
+	silent := t.trouble.absence.causes(s.View)
+	work := func() {
+		decisions, causes = compare(&t.before, s, slices.Concat(t.causes, silent))
+		early = t.trouble.absence.tookAll(t.before.summary, s.summary)
+	}
+	if t.Compute != nil {
 		t.Compute(work)
 	} else {
 		work()
 	}
+	if len(decisions) == 0 { // a short silence that has moved nothing is no news
+		causes, silent = without(causes, silent), nil
+	}
+	end := t.changed
+	if early {
+		end = t.trouble.absence.settled.Time
+	}
 	e := Entry{ID: t.id(t.begun), Revision: t.draft.Revision + 1, Time: t.begun, Node: t.Self,
-		Decisions: shorten(decisions), Causes: shorten(causes), Seconds: t.changed.Sub(t.begun).Round(time.Millisecond).Seconds()}
-	e.Planned = !t.trouble.unplanned && !(t.trouble.restarted && (len(decisions) > 0 || startedAny(t.before.summary, s.summary))) && !failed(&t.before, s)
-	if since := t.trouble.lastHeard; !since.IsZero() && tookOver(t.before.summary, s.summary) {
-		e.Unowned = t.changed.Sub(since).Round(time.Millisecond).Seconds()
+		Decisions: shorten(decisions), Causes: shorten(causes), Seconds: end.Sub(t.begun).Round(time.Millisecond).Seconds()}
+	e.Planned = !t.trouble.unplanned && len(silent) == 0 && !(t.trouble.restarted && (len(decisions) > 0 || startedAny(t.before.summary, s.summary))) && !failed(&t.before, s)
+	if since := t.trouble.lastHeard; !since.IsZero() && (early || tookOver(t.before.summary, s.summary)) {
+		e.Unowned = end.Sub(since).Round(time.Millisecond).Seconds()
 	}
 	return e
 }
@@ -240,6 +256,10 @@ func (t *Tracker) membership(s Snapshot) {
 // lose notes that a node has gone without saying so.
 func (t *Tracker) lose(s Snapshot, node string) {
 	t.trouble.unplanned = true
+	t.noteLastHeard(s, node)
+}
+
+func (t *Tracker) noteLastHeard(s Snapshot, node string) {
 	for _, p := range s.Peers {
 		if p.Name == node && p.Silence() >= 0 && t.trouble.lastHeard.IsZero() {
 			t.trouble.lastHeard = s.Time.Add(-p.Silence())

@@ -77,6 +77,7 @@ func TestAddressMovesEarlyAndServiceStays(t *testing.T) {
 	if i := slices.IndexFunc(history, func(h lab.Change) bool { return h.At.After(crashed) && slices.Contains(h.Owners, heir) }); i >= 0 {
 		t.Logf("the address was back %v after the crash", history[i].At.Sub(crashed))
 	}
+	c.says(heir, []string{"quorate", "events"}, "did not answer for a moment", owner+" stopped answering")
 	if double := sampler.Double(begin, time.Now()); double > 0 {
 		t.Errorf("two nodes had the address for %v", double)
 	}

@@ -1,0 +1,49 @@
+package events
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/ccm"
+)
+
+// absence is what an incident knows of members that were silent for address_deadtime. Their
+// quick addresses move then, but the incident lasts until they are back or lost.
+type absence struct {
+	nodes []string
+	// settled is the last change while one was absent.
+	settled *Snapshot
+}
+
+// noteAbsence takes the snapshot that follows last, whose last settled view was old.
+func (t *Tracker) noteAbsence(old ccm.View, last, s Snapshot) {
+	a, silent := &t.trouble.absence, s.View.Absent
+	// A node learns of its own absence only afterwards: it has to catch up although nobody has come or gone.
+	if old.Quorum && s.View.MissedBefore != old.MissedBefore && slices.Equal(old.Members, s.View.Members) && len(old.Absent)+len(silent) == 0 {
+		silent = []string{t.Self}
+	}
+	for _, node := range without(silent, a.nodes) {
+		a.nodes = append(a.nodes, node)
+		t.noteLastHeard(s, node)
+	}
+	if len(s.View.Absent) > 0 && s.Changed && !uneventful(&last, &s) {
+		a.settled = &s
+	}
+}
+
+// causes names the nodes that have not left the view, which would be a cause of its own.
+func (a absence) causes(v ccm.View) (out []string) {
+	for _, node := range a.nodes {
+		if slices.Contains(v.Absent, node) {
+			out = append(out, node+" stopped answering")
+		} else if v.Has(node) {
+			out = append(out, node+" did not answer for a moment")
+		}
+	}
+	return out
+}
+
+// tookAll reports whether addresses moved during the absence, and nothing was taken over afterwards.
+func (a absence) tookAll(was, is *summary) bool {
+	return a.settled != nil && a.settled.summarize(false) == nil &&
+		tookOver(was, a.settled.summary, a.nodes...) && !tookOver(a.settled.summary, is)
+}

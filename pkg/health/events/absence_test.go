@@ -1,0 +1,56 @@
+package events
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/ccm"
+)
+
+func TestEarlyMoveIsTimedAndBlamedOnTheSilence(t *testing.T) {
+	// a was last heard at second 99, and is absent from 100. b has the address at 101.
+	absent := func(second int64, owner string) Snapshot {
+		s := cluster(t, second, owner, "b", "a")
+		s.View.Absent, s.View.Instance.Number, s.Idle = []string{"a"}, 1, false
+		s.Peers = []ccm.PeerStatus{{Name: "a", Links: []ccm.LinkStatus{{Silence: time.Duration(second-99) * time.Second}}}}
+		return s
+	}
+	ending := func(members ...string) Snapshot {
+		s := cluster(t, 101, "b", members...)
+		s.Time = time.Unix(109, 0)
+		return s
+	}
+	for want, end := range map[string]Snapshot{
+		"vip moved a -> b in 1.0 s: a stopped answering (2.0 s without an owner)":           ending("b"),
+		"vip moved a -> b in 1.0 s: a did not answer for a moment (2.0 s without an owner)": ending("b", "a"),
+	} {
+		tracker := Tracker{Self: "b"}
+		tracker.Observe(cluster(t, 1, "a", "a", "b"))
+		tracker.Rest(cluster(t, 1, "a", "a", "b"))
+		for _, s := range []Snapshot{absent(100, ""), absent(101, "b"), end} {
+			tracker.Observe(s)
+		}
+		end.Time, end.Changed = end.Time.Add(Quiet), false
+		got, _ := tracker.Observe(end)
+		if len(got) != 1 || got[0].String() != want || got[0].Planned || len(got[0].Successors) != 1 {
+			t.Errorf("%+v\nwant %s", got, want)
+		}
+	}
+}
+
+func TestSilenceThatMovesNothingIsNoEvent(t *testing.T) {
+	see, s := watcher(t, "a"), cluster(t, 1, "a", "a", "b")
+	s.View.Absent, s.Idle = []string{"b"}, false
+	see(s, time.Second)
+	if got := see(cluster(t, 1, "a", "a", "b"), Quiet); got != "[]" {
+		t.Error(got)
+	}
+}
+
+func TestDCNamesItsOwnSilence(t *testing.T) {
+	s := cluster(t, 100, "b", "a", "b")
+	s.View.MissedBefore = 7
+	if got, want := watcher(t, "a")(s, Quiet), "[vip moved a -> b in 0.1 s: a did not answer for a moment]"; got != want {
+		t.Errorf("%s, want %s", got, want)
+	}
+}
