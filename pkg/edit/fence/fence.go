@@ -54,7 +54,8 @@ func (c Cluster) History(ctx context.Context, node string) ([]fencing.Event, err
 	if err != nil {
 		return nil, err
 	}
-	return slices.DeleteFunc(resp.Status.Fencing, func(e fencing.Event) bool { return node != "" && !strings.EqualFold(e.Target, node) }), nil
+	events := append([]fencing.Event{}, resp.Status.Fencing...) // in JSON an empty history is a list too
+	return slices.DeleteFunc(events, func(e fencing.Event) bool { return node != "" && !strings.EqualFold(e.Target, node) }), nil
 }
 
 // Forget erases that history.
