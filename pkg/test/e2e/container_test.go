@@ -72,7 +72,14 @@ func TestContainer(t *testing.T) {
 	c := newLab(t, program(t), "public", "heartbeat")
 	c.names = []string{"alice", "bob", "carol"}
 	c.add("client", lab.Link{Name: "eth0", Segment: "public", Addr: prefix("192.168.71.9/24")})
-	shell := func(name, line string) string { return c.ok(name, "sh", "-c", "cd /var/lib/image && "+line) }
+	shell := func(name, line string) string {
+		t.Helper()
+		r := c.runWithin(3*patience, name, "sh", "-c", "cd /var/lib/image && "+line) // building the image is slow beside other clusters
+		if r.code != 0 {
+			t.Fatalf("must succeed: %v", r)
+		}
+		return r.out
+	}
 	for i, name := range c.names {
 		c.add(name, lab.Link{Name: "eth0", Segment: "public", Addr: prefix("192.168.71.%d/24", i+1)},
 			lab.Link{Name: "eth1", Segment: "heartbeat", Addr: prefix("10.0.0.%d/24", i+1)})
