@@ -1,12 +1,17 @@
 package campaign
 
 import (
+	"flag"
 	"fmt"
 	"os"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 )
+
+var benchRows = flag.String("rows", "", "a regular expression for the commands that BenchmarkLiveCommands times (default: all)")
 
 // site is a cluster file with n primitives: groups around an address, jobs that run with them, and clones that others start after.
 func site(n int) string {
@@ -121,6 +126,10 @@ func BenchmarkLiveCommands(b *testing.B) {
 	if _, err := os.Stat("/usr/sbin/crm_mon"); err != nil {
 		b.Skip("Pacemaker's commands are not installed")
 	}
+	selected, err := regexp.Compile(*benchRows)
+	if err != nil {
+		b.Fatal(err)
+	}
 	s := largeSetting()
 	s.resource, s.directives = false, s.directives+"metrics 127.0.0.1:9664\n"
 	for _, shape := range []struct {
@@ -132,25 +141,30 @@ func BenchmarkLiveCommands(b *testing.B) {
 		{"resources", site, []int{20, 100, 1000}, siteRows},
 		{"virtual services", balancer, []int{10, 100}, balancerRows},
 	} {
-		rows, head := append(commonRows[:len(commonRows):len(commonRows)], shape.rows...), "| Command |"
+		rows := slices.DeleteFunc(slices.Concat(commonRows, shape.rows), func(row string) bool { return row != pacemakerRow && !selected.MatchString(row) })
+		head := "| Command |"
 		var columns []map[string]timing
 		for _, n := range shape.sizes {
 			onCluster(b, fmt.Sprint(shape.name, "/", n), *benchBinary, s, func(l *live) {
 				columns, head = append(columns, l.timeRows(shape.file(n), rows)), head+fmt.Sprintf(" %d %s |", n, shape.name)
 			})
 		}
-		if len(columns) < len(shape.sizes) { // some were not selected
+		if len(columns) == 0 {
 			continue
 		}
 		fmt.Printf("\nElapsed time, and CPU time in parentheses:\n\n%s Time beside Pacemaker's | CPU for ten times the size |\n%s|\n", head, strings.Repeat("|---", len(columns)+3))
-		small, large := columns[len(columns)-2], columns[len(columns)-1]
+		large := columns[len(columns)-1]
 		for _, row := range rows {
 			command, _, _ := strings.Cut(row, " ||")
 			fmt.Printf("| `%s` |", command)
 			for _, c := range columns {
 				fmt.Printf(" %.2f s (%.2f) |", c[row].elapsed, c[row].cpu)
 			}
-			fmt.Printf(" %.2f | %.1f |\n", large[row].elapsed/large[pacemakerRow].elapsed, large[row].cpu/small[row].cpu)
+			growth := "-" // some sizes were not selected
+			if len(columns) == len(shape.sizes) {
+				growth = fmt.Sprintf("%.1f", large[row].cpu/columns[len(columns)-2][row].cpu)
+			}
+			fmt.Printf(" %.2f | %s |\n", large[row].elapsed/large[pacemakerRow].elapsed, growth)
 		}
 		fmt.Println()
 	}
