@@ -29,7 +29,7 @@ type OrderLoop struct {
 
 // FindOrderLoops is [OrderLoops] with the constraints of each loop.
 func FindOrderLoops(root *cib.Element) []OrderLoop {
-	g := &orderGraph{edges: map[orderStep][]orderEdge{}}
+	g := &orderGraph{actions: map[[2]string]*orderAction{}}
 	config := root.First("configuration")
 	var members func(e *cib.Element)
 	members = func(e *cib.Element) {
@@ -42,8 +42,9 @@ func FindOrderLoops(root *cib.Element) []OrderLoop {
 			}
 			// What contains c begins before it and ends after it.
 			for _, a := range orderActions {
-				g.add(orderStep{e.ID(), a, false}, orderStep{c.ID(), a, false}, "")
-				g.add(orderStep{c.ID(), a, true}, orderStep{e.ID(), a, true}, "")
+				outer, inner := g.action(e.ID(), a), g.action(c.ID(), a)
+				g.add(&outer.begin, &inner.begin, "")
+				g.add(&inner.end, &outer.end, "")
 			}
 			if ordered, err := cib.ParseBool(orderedMeta(e)); e.Name == "group" && last != "" && (err != nil || ordered) {
 				g.pair(last, "start", c.ID(), "start", "group "+e.ID())
@@ -54,7 +55,8 @@ func FindOrderLoops(root *cib.Element) []OrderLoop {
 		}
 		if e.ID() != "" {
 			for _, a := range orderActions {
-				g.add(orderStep{e.ID(), a, false}, orderStep{e.ID(), a, true}, "")
+				own := g.action(e.ID(), a)
+				g.add(&own.begin, &own.end, "")
 			}
 			g.pair(e.ID(), "start", e.ID(), "promote", "")
 			g.pair(e.ID(), "demote", e.ID(), "stop", "")
@@ -78,27 +80,45 @@ func orderedMeta(group *cib.Element) string {
 	return "true"
 }
 
-// orderStep is the begin or the end of an action of a resource.
+// orderAction is an action of a resource.
+type orderAction struct {
+	resource, name string
+	begin, end     orderStep
+}
+
+// orderStep is the begin or the end of an action.
 type orderStep struct {
-	resource, action string
-	end              bool
+	of    *orderAction
+	edges []orderEdge
+	// onTheWay and done tell how far the search for loops has come.
+	onTheWay, done bool
 }
 
 type orderEdge struct {
-	to orderStep
+	to *orderStep
 	by string // the constraint, or "" where it is by nature
 }
 
 type orderGraph struct {
-	edges map[orderStep][]orderEdge
-	order []orderStep // of the first edge from each
+	actions map[[2]string]*orderAction // by resource and name
+	order   []*orderStep               // of the first edge from each
 }
 
-func (g *orderGraph) add(from, to orderStep, by string) {
-	if len(g.edges[from]) == 0 {
+func (g *orderGraph) action(resource, name string) *orderAction {
+	key := [2]string{resource, name}
+	a := g.actions[key]
+	if a == nil {
+		a = &orderAction{resource: resource, name: name}
+		a.begin.of, a.end.of, g.actions[key] = a, a, a
+	}
+	return a
+}
+
+func (g *orderGraph) add(from, to *orderStep, by string) {
+	if len(from.edges) == 0 {
 		g.order = append(g.order, from)
 	}
-	g.edges[from] = append(g.edges[from], orderEdge{to, by})
+	from.edges = append(from.edges, orderEdge{to, by})
 }
 
 // orderActions are the actions that orderings speak of, and opposite is the one
@@ -110,7 +130,7 @@ var (
 
 // pair adds that an action of one resource comes before one of another.
 func (g *orderGraph) pair(first, firstAction, then, thenAction, by string) {
-	g.add(orderStep{first, firstAction, true}, orderStep{then, thenAction, false}, by)
+	g.add(&g.action(first, firstAction).end, &g.action(then, thenAction).begin, by)
 }
 
 // ordering adds what a constraint wants, and the opposite if it is symmetrical.
@@ -155,39 +175,39 @@ func (g *orderGraph) constraint(c *cib.Element) {
 // loop.
 func (g *orderGraph) loops() (out []OrderLoop) {
 	type frame struct {
-		at   orderStep
+		at   *orderStep
 		next int
 	}
-	state := map[orderStep]int{} // 1: on the way, 2: done
-	told := map[string]bool{}    // by the constraints: a loop of starts is one of stops too
+	told := map[string]bool{} // by the constraints: a loop of starts is one of stops too
 	var way []frame
 	for _, from := range g.order {
-		if state[from] != 0 {
+		if from.done {
 			continue
 		}
 		way = append(way[:0], frame{at: from})
-		state[from] = 1
+		from.onTheWay = true
 		for len(way) > 0 {
 			f := &way[len(way)-1]
-			if f.next == len(g.edges[f.at]) {
-				state[f.at] = 2
+			if f.next == len(f.at.edges) {
+				f.at.onTheWay, f.at.done = false, true
 				way = way[:len(way)-1]
 				continue
 			}
-			e := g.edges[f.at][f.next]
+			e := f.at.edges[f.next]
 			f.next++
-			switch state[e.to] {
-			case 0:
-				state[e.to] = 1
+			switch {
+			case e.to.done:
+			case !e.to.onTheWay:
+				e.to.onTheWay = true
 				way = append(way, frame{at: e.to})
-			case 1:
+			default:
 				i := len(way) - 1
 				for way[i].at != e.to {
 					i--
 				}
 				var steps []orderEdge
 				for _, f := range way[i:] {
-					steps = append(steps, g.edges[f.at][f.next-1])
+					steps = append(steps, f.at.edges[f.next-1])
 				}
 				if names := loopNames(steps); !told[names] {
 					told[names] = true
@@ -231,7 +251,7 @@ func loopSentence(steps []orderEdge) string {
 		if b.Len() > 0 {
 			b.WriteString(", ")
 		}
-		fmt.Fprintf(&b, "%s wants something before the %s of %s", s.by, s.to.action, s.to.resource)
+		fmt.Fprintf(&b, "%s wants something before the %s of %s", s.by, s.to.of.name, s.to.of.resource)
 	}
 	return "the orderings form a loop, and no transition can obey them all: " + b.String() + "; take one of them out, or make it kind=Serialize"
 }
