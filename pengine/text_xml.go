@@ -113,13 +113,7 @@ func (s *scheduler) primitiveXML(r *resource) *cib.Element {
 	if r.provider != "" {
 		agent = r.class + ":" + r.provider + ":" + r.typ
 	}
-	role := r.displayRole().String()
-	if st := pendingStates[r.pendingTask]; st != "" && s.opts.ShowPending {
-		role = st
-	} else if s.unknownNodes(r) != nil {
-		role = roleUnknown.String()
-	}
-	e := cib.New("resource", "id", r.displayName(), "resource_agent", agent, "role", role)
+	e := cib.New("resource", "id", r.displayName(), "resource_agent", agent, "role", Resource{s, r}.XMLRole())
 	if t, ok := r.meta["target-role"]; ok {
 		e = e.WithAttr("target_role", t)
 	}
@@ -136,3 +130,18 @@ func (s *scheduler) primitiveXML(r *resource) *cib.Element {
 	}
 	return e
 }
+
+// XMLRole is the role of a primitive in [Resource.XML]. With [Options.ShowPending] it may be an
+// operation under way, such as "Starting".
+func (r Resource) XMLRole() string {
+	if st := pendingStates[r.r.pendingTask]; st != "" && r.s.opts.ShowPending {
+		return st
+	}
+	if r.s.unknownNodes(r.r) != nil {
+		return roleUnknown.String()
+	}
+	return r.r.displayRole().String()
+}
+
+// Blocked tells that the cluster cannot act on a primitive without help.
+func (r Resource) Blocked() bool { return r.r.is(rBlocked) }

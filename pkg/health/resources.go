@@ -236,19 +236,19 @@ func onlineNodes(r pengine.Resource) (names []string) {
 
 // actionOf is the operation under way on an instance, or "".
 func actionOf(r pengine.Resource) string {
-	if role := r.XML().Get("role"); slices.Contains([]string{"Starting", "Stopping", "Promoting", "Demoting", "Migrating"}, role) {
+	if role := r.XMLRole(); slices.Contains([]string{"Starting", "Stopping", "Promoting", "Demoting", "Migrating"}, role) {
 		return strings.ToLower(role)
 	}
 	return ""
 }
 
 func instanceState(r pengine.Resource, active int) ResourceState {
-	switch x := r.XML(); {
-	case x.Get("blocked") == "true":
+	switch role := r.XMLRole(); {
+	case r.Blocked():
 		return Blocked
 	case active > 0 && r.Failed():
 		return Failed
-	case x.Get("role") == "Starting" || x.Get("role") == "Stopping":
+	case role == "Starting" || role == "Stopping":
 		return Pending
 	case active == 0 && strings.EqualFold(r.Meta()["target-role"], "Stopped"):
 		return Disabled
