@@ -67,6 +67,14 @@ func (p *printer) print(e *Element) []byte {
 	return p.buf
 }
 
+// reserve doubles a large buffer that is nearly full. The small steps of append would copy a document five times.
+func (p *printer) reserve() {
+	const margin = 4 << 10
+	if n := len(p.buf); p.w == nil && n > 4*margin && cap(p.buf)-n < margin {
+		p.buf = slices.Grow(p.buf, n)
+	}
+}
+
 // flush writes the buffer out once it has grown beyond the limit.
 func (p *printer) flush(limit int) {
 	if p.w == nil || len(p.buf) <= limit || p.err != nil {
@@ -97,6 +105,7 @@ func (p *printer) element(e *Element, depth int) {
 		p.buf = append(append(append(p.buf, "<?"...), strings.ReplaceAll(validText(e.Text), "?>", "? >")...), "?>"...)
 		return
 	}
+	p.reserve()
 	mode := escapeAttr
 	if p.digest {
 		mode = escapeDigest

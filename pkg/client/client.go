@@ -2,6 +2,7 @@ package client
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -115,20 +116,20 @@ func (c *Client) Do(ctx context.Context, req *Request) (*Response, error) {
 
 func (c *Client) next(ctx context.Context) (*Response, error) {
 	defer c.watch()()
-	var line []byte
+	var line bytes.Buffer // which grows in larger steps than a slice
 	err := bufio.ErrBufferFull
 	for errors.Is(err, bufio.ErrBufferFull) {
 		var part []byte
-		if part, err = c.r.ReadSlice('\n'); len(line)+len(part) > MaxLine {
+		if part, err = c.r.ReadSlice('\n'); line.Len()+len(part) > MaxLine {
 			return nil, exitcode.Errorf(exitcode.DataErr, "the answer of the cluster daemon is longer than %d MB", MaxLine>>20)
 		}
-		line = append(line, part...)
+		line.Write(part)
 	}
 	if err != nil {
 		return nil, c.lost(ctx, err)
 	}
 	var resp Response
-	if err := json.Unmarshal(line, &resp); err != nil {
+	if err := json.Unmarshal(line.Bytes(), &resp); err != nil {
 		return nil, fmt.Errorf("answer of the cluster daemon: %w", err)
 	}
 	if resp.Code != 0 {
@@ -153,7 +154,7 @@ func (c *Client) Document(ctx context.Context) (*cib.Element, error) {
 	if err != nil {
 		return nil, err
 	}
-	return cib.Parse([]byte(resp.XML), "live CIB")
+	return cib.ParseText(resp.XML, "live CIB")
 }
 
 // Status returns what the daemon knows beyond the CIB.
@@ -175,7 +176,7 @@ func (c *Client) Watch(ctx context.Context, f func(*cib.Element) bool) error {
 	defer stop()
 	resp, err := c.Do(ctx, &Request{Verb: VerbWatch})
 	for ; err == nil; resp, err = c.next(ctx) {
-		root, perr := cib.Parse([]byte(resp.XML), "live CIB")
+		root, perr := cib.ParseText(resp.XML, "live CIB")
 		if perr != nil {
 			return perr
 		}
