@@ -1,6 +1,7 @@
 package clientpath
 
 import (
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -34,7 +35,7 @@ type World struct {
 	// These are what the cluster's part was last made of.
 	basis, director *cib.Element
 	published       map[string]string
-	concerned       map[string]bool
+	histories       historyFilter
 }
 
 // Link is an address of this node's own, on an Ethernet interface.
@@ -69,12 +70,15 @@ type virtual struct {
 // Read takes a new document. What has not changed is not worked out again.
 func (w *World) Read(root *cib.Element) {
 	for range 2 { // again, in case the configuration has changed which resources are concerned
-		relevant := withHistoriesOf(root, w.concerned)
+		relevant := w.histories.filter(root)
 		basis := basisOf(relevant)
 		if cib.Equal(basis, w.basis) {
 			break
 		}
-		w.Addresses, w.concerned = plan(relevant, w.Self)
+		var concerned map[string]bool
+		if w.Addresses, concerned = plan(relevant, w.Self); !maps.Equal(concerned, w.histories.concerned) {
+			w.histories = historyFilter{concerned: concerned}
+		}
 		w.basis = basis
 	}
 	director := cib.New("status")
@@ -96,27 +100,6 @@ func (w *World) Read(root *cib.Element) {
 		}
 	}
 	w.director, w.published, w.Reports = director, values, reports
-}
-
-// withHistoriesOf leaves out the histories of other resources, which are most of a large cluster's status and
-// of its changes. Those with a failure stay, because it can affect the whole node.
-func withHistoriesOf(root *cib.Element, ids map[string]bool) *cib.Element {
-	failed := func(op *cib.Element) bool { return strings.HasSuffix(op.ID(), "_last_failure_0") }
-	status := root.First("status")
-	shorter := status
-	for _, state := range status.All("node_state") {
-		history := state.First("lrm")
-		if list := history.First("lrm_resources"); list != nil {
-			var kept []*cib.Element
-			for _, rsc := range list.Children {
-				if ids[cib.BaseID(rsc.ID())] || slices.ContainsFunc(rsc.Children, failed) {
-					kept = append(kept, rsc)
-				}
-			}
-			shorter = shorter.WithReplaced(state, state.WithReplaced(history, history.WithReplaced(list, list.WithChildren(kept...))))
-		}
-	}
-	return root.WithReplaced(status, shorter)
 }
 
 // basisOf returns all that [plan] reads.
