@@ -43,9 +43,29 @@ type Result struct {
 // reported in Result.Errors by id and left out.
 func Schedule(root *cib.Element, now time.Time, opts Options) (_ *Result, err error) {
 	defer endCancelled(&err)
+	run, err := Deferred(root, now, opts)
+	if err != nil {
+		return nil, err
+	}
+	return run(), nil
+}
+
+// Deferred is [Schedule] for a result that may not be needed: the first call of the function works it out.
+// Only Schedule supports [Options.Cancel].
+func Deferred(root *cib.Element, now time.Time, opts Options) (func() *Result, error) {
 	if root == nil || root.Name != "cib" || root.First("configuration") == nil {
 		return nil, fmt.Errorf("schedule: %w", ErrNoConfiguration)
 	}
+	var res *Result
+	return func() *Result {
+		if res == nil {
+			res = schedule(root, now, opts)
+		}
+		return res
+	}, nil
+}
+
+func schedule(root *cib.Element, now time.Time, opts Options) *Result {
 	s := newScheduler(root, now, opts)
 	s.unpack()
 	switch {
@@ -59,7 +79,7 @@ func Schedule(root *cib.Element, now time.Time, opts Options) (_ *Result, err er
 		s.unpackConstraints()
 	}
 	return &Result{Graph: s.graph, Scores: s.scores, Capacity: s.capacity, Warnings: s.warnings, Errors: s.errors, Notes: s.notes, Refused: s.refused, Messages: s.messages,
-		NextChange: s.nextChange, Now: now, s: s}, nil
+		NextChange: s.nextChange, Now: now, s: s}
 }
 
 func (s *scheduler) unpack() {

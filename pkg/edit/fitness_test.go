@@ -56,7 +56,7 @@ func TestLaterMovesAreConsequences(t *testing.T) {
 	s.do(Add, "x", Definition{Checks: []string{"http"}, Prefer: []string{"b=INFINITY"}})
 	s.do(Standby, "", Definition{})
 	p := s.propose(Request{Do: Online, Node: "b"}, "a", "a:check-http-80=ok")
-	before, err := pengine.Schedule(p.Live, time.Now(), pengine.Options{LocalOnly: true})
+	before, err := pengine.Deferred(p.Live, time.Now(), pengine.Options{LocalOnly: true})
 	if err != nil || p.Concerned(before)["x"] {
 		t.Fatal(p.Concerned(before), err)
 	}

@@ -12,8 +12,12 @@ import (
 
 // Concerned returns the primitives that a proposal is about or makes the cluster touch.
 // What was due already, and may be stuck for a reason of its own, does not count.
-func (p *Proposal) Concerned(before *pengine.Result) map[string]bool {
-	ids := p.Occupants(before)
+// before returns the plan without the change, and is called only if that matters.
+func (p *Proposal) Concerned(before func() *pengine.Result) map[string]bool {
+	ids := map[string]bool{}
+	if p.vacated != "" {
+		ids = p.Occupants(before())
+	}
 	subject, _ := Find(p.Want, p.Subject) // there may be none
 	if p.global {
 		subject = p.Want.Path("configuration", "resources")
@@ -27,11 +31,12 @@ func (p *Proposal) Concerned(before *pengine.Result) map[string]bool {
 	for _, q := range p.Requests {
 		ids[q.Resource] = true
 	}
-	due := map[[2]string]bool{}
-	for _, a := range before.Graph.Actions {
-		due[[2]string{primitiveOf(a), a.Operation}] = true
-	}
-	if p.Plan != nil {
+	further := func(a *pengine.GraphAction) bool { return primitiveOf(a) != "" && !ids[primitiveOf(a)] }
+	if p.Plan != nil && slices.ContainsFunc(p.Plan.Result.Graph.Actions, further) {
+		due := map[[2]string]bool{}
+		for _, a := range before().Graph.Actions {
+			due[[2]string{primitiveOf(a), a.Operation}] = true
+		}
 		for _, a := range p.Plan.Result.Graph.Actions {
 			if id := primitiveOf(a); !due[[2]string{id, a.Operation}] {
 				ids[id] = true
@@ -45,7 +50,7 @@ func (p *Proposal) Concerned(before *pengine.Result) map[string]bool {
 // Consequences returns the primitives that the cluster goes on to move once the first steps have had their
 // results, as when a node passes its checks again or a database gets its promotion score. It leaves out
 // those that were in motion before or have failed, and all once somebody else has changed the configuration.
-func (p *Proposal) Consequences(root *cib.Element, before, now *pengine.Result) map[string]bool {
+func (p *Proposal) Consequences(root *cib.Element, before func() *pengine.Result, now *pengine.Result) map[string]bool {
 	own := cib.VersionOf(p.Live).Epoch
 	if p.Plan != nil {
 		own++
@@ -54,7 +59,10 @@ func (p *Proposal) Consequences(root *cib.Element, before, now *pengine.Result) 
 		return nil
 	}
 	ids := inMotion(now)
-	for id := range inMotion(before) {
+	if len(ids) == 0 {
+		return nil
+	}
+	for id := range inMotion(before()) {
 		delete(ids, id)
 	}
 	for id, failures := range health.Failures(now) {

@@ -18,7 +18,7 @@ func TestStandbyConcernsWhatIsAlreadyStopping(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	before, err := pengine.Schedule(root, time.Now(), pengine.Options{})
+	before, err := pengine.Deferred(root, time.Now(), pengine.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

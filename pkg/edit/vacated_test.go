@@ -32,7 +32,7 @@ func TestStandbyConcernsAnIncomingMigration(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		before, err := pengine.Schedule(root, time.Now(), pengine.Options{LocalOnly: true})
+		before, err := pengine.Deferred(root, time.Now(), pengine.Options{LocalOnly: true})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -79,13 +79,16 @@ type Input struct {
 
 // Fetch asks a daemon for an Input. It asks again if a member that is heard does not answer, because
 // that one may have been busy for a moment.
-func Fetch(ctx context.Context, c *client.Client) (Input, error) {
-	in, err := fetch(ctx, c)
+func Fetch(ctx context.Context, c *client.Client) (Input, error) { return fetchWith(ctx, c, nil) }
+
+// fetchWith is [Fetch] with the document for the first attempt, or nil.
+func fetchWith(ctx context.Context, c *client.Client, root *cib.Element) (Input, error) {
+	in, err := fetch(ctx, c, root)
 	first := in.heardButSilent()
 	if err != nil || len(first) == 0 {
 		return in, err
 	}
-	again, err := fetch(ctx, c)
+	again, err := fetch(ctx, c, nil)
 	if err != nil { // the caller's time may be over
 		return in, nil
 	}
@@ -93,12 +96,14 @@ func Fetch(ctx context.Context, c *client.Client) (Input, error) {
 	return again, nil
 }
 
-func fetch(ctx context.Context, c *client.Client) (in Input, err error) {
+func fetch(ctx context.Context, c *client.Client, root *cib.Element) (in Input, err error) {
 	asked := time.Now()
-	in = Input{Members: FetchMembers(ctx, c), Explain: true, Analyze: loss.Analyze}
+	in = Input{Root: root, Members: FetchMembers(ctx, c), Explain: true, Analyze: loss.Analyze}
 	waited := time.Since(asked)
-	if in.Root, err = c.Document(ctx); err != nil {
-		return in, err
+	if root == nil {
+		if in.Root, err = c.Document(ctx); err != nil {
+			return in, err
+		}
 	}
 	in.Local, err = c.Status(ctx)
 	in.Now = time.Now()
@@ -116,8 +121,11 @@ func Query(ctx context.Context, c *client.Client) (*Report, error) {
 }
 
 // Glance is [Query] without the loss of each node, which is most of the work in a large cluster.
-func Glance(ctx context.Context, c *client.Client) (*Report, error) {
-	in, err := Fetch(ctx, c)
+func Glance(ctx context.Context, c *client.Client) (*Report, error) { return GlanceAt(ctx, c, nil) }
+
+// GlanceAt is [Glance] for a caller that has just fetched the document. With nil it fetches one.
+func GlanceAt(ctx context.Context, c *client.Client, root *cib.Element) (*Report, error) {
+	in, err := fetchWith(ctx, c, root)
 	if err != nil {
 		return nil, err
 	}

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/edit"
@@ -42,12 +43,12 @@ type Watch struct {
 // change, and then the outcome.
 func (w Watch) Await(ctx context.Context, c *client.Client, p *edit.Proposal) (*health.Report, error) {
 	begun := time.Now()
-	initial, err := pengine.Schedule(p.Live, begun, pengine.Options{LocalOnly: true})
+	initial, err := pengine.Deferred(p.Live, begun, pengine.Options{LocalOnly: true})
 	if err != nil {
 		return nil, err
 	}
 	ids := p.Concerned(initial)
-	before, printed, lastPrint := health.Failures(initial), map[string]bool{}, begun
+	printed, lastPrint := map[string]bool{}, begun
 	progress := func(text string) {
 		if !printed[text] {
 			printed[text], lastPrint = true, time.Now()
@@ -56,13 +57,14 @@ func (w Watch) Await(ctx context.Context, c *client.Client, p *edit.Proposal) (*
 	}
 	journal := edit.NewJournal(p, ids)
 	fresh := map[health.Failure]bool{}
-	var failures map[string][]health.Failure
+	var before, failures map[string][]health.Failure
 	// A change that sets nothing in motion has no results to wait for, only the DC's word that it is idle.
 	acts := w.Partial || len(p.Requests) > 0 || p.Plan != nil && len(edit.Outstanding(p.Plan.Result, ids)) > 0
 	if !acts {
 		AwaitStarts(ctx, c)
 	}
 	lastBusy := begun
+	var settled *cib.Element // the last document, if no result can follow it
 	for quiet := 0; ; {
 		look := time.Now()
 		root, err := c.Document(ctx)
@@ -81,7 +83,9 @@ func (w Watch) Await(ctx context.Context, c *client.Client, p *edit.Proposal) (*
 			progress(op.String())
 			acts = true
 		}
-		failures = health.Failures(res)
+		if failures = health.Failures(res); before == nil && len(failures) > 0 {
+			before = health.Failures(initial())
+		}
 		for id := range ids {
 			for _, f := range failures[id] {
 				// The text of an old failure changes with the parameters that it quotes.
@@ -146,7 +150,11 @@ func (w Watch) Await(ctx context.Context, c *client.Client, p *edit.Proposal) (*
 				progress(fmt.Sprintf("waiting for %s (%s)", ops[0], health.Age(time.Since(begun))))
 			}
 		}
-		if quiet == settleLooks || quiet > 0 && !acts {
+		if quiet > 0 && !acts {
+			settled = root
+			break
+		}
+		if quiet == settleLooks {
 			break
 		}
 		time.Sleep(max(pollEvery, 2*time.Since(look))) // a large document costs the daemon too
@@ -154,7 +162,7 @@ func (w Watch) Await(ctx context.Context, c *client.Client, p *edit.Proposal) (*
 	if slices.ContainsFunc(p.Requests, func(req *client.Request) bool { return req.Verb == client.VerbCleanup }) {
 		recheck(ctx, c, ids)
 	}
-	report, err := w.outcome(ctx, c, ids, p.Dependents())
+	report, err := w.outcome(ctx, c, settled, ids, p.Dependents())
 	if err != nil {
 		return report, err
 	}
@@ -268,9 +276,9 @@ func recheck(ctx context.Context, c *client.Client, ids map[string]bool) {
 }
 
 // outcome prints the state of the primitives. It is an error if one should run and does not,
-// unless it is among the dependents of what the user has demoted.
-func (w Watch) outcome(ctx context.Context, c *client.Client, ids, dependents map[string]bool) (*health.Report, error) {
-	report, err := health.Glance(ctx, c)
+// unless it is among the dependents of what the user has demoted. root is as for [health.GlanceAt].
+func (w Watch) outcome(ctx context.Context, c *client.Client, root *cib.Element, ids, dependents map[string]bool) (*health.Report, error) {
+	report, err := health.GlanceAt(ctx, c, root)
 	if err != nil {
 		return nil, err
 	}
