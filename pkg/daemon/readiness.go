@@ -54,6 +54,7 @@ type readinessChecker struct {
 	asked     bool                    // that round is for the doctor
 	retried   bool                    // the next round is not to wait for the last one to be paid off
 	last      readiness.Result
+	tolerated []string      // of last; too slow to work out after each operation in a large cluster
 	cost      time.Duration // processor time of the last round that nobody asked for
 }
 
@@ -159,11 +160,10 @@ func (c *readinessChecker) tellController(d *Daemon) {
 				stale = append(stale, o.Resource)
 			}
 		}
-		ready := c.last.Readiness
+		ready, tolerated := c.last.Readiness, c.tolerated
 		c.mu.Unlock()
 		if !ready.At.IsZero() { // a restart of the daemon repairs nothing, so its predecessor's result holds until the first round
-			obstacles, tolerated := ready.ForPlacement()
-			d.machine.Obstacles(time.Now(), obstacles, tolerated)
+			d.machine.Obstacles(time.Now(), ready.ForPlacement(), tolerated)
 		}
 		d.machine.RunsOutside(time.Now(), outside)
 		d.machine.NotReplicating(time.Now(), stale)
@@ -268,7 +268,7 @@ func (c *readinessChecker) round(ctx context.Context, d *Daemon, asked bool) err
 		c.cost = cost
 	}
 	if err == nil {
-		c.last = *result
+		c.last, c.tolerated = *result, result.Readiness.Tolerated()
 	} else { // an old result must not pass for a check
 		c.last.Readiness.At = time.Time{}
 	}

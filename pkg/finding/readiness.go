@@ -43,20 +43,24 @@ func (o Obstacle) Unnoticed() bool {
 // HindersPromotion reports whether an obstacle concerns the promotion of an instance, not its start.
 func (o Obstacle) HindersPromotion() bool { return o.Cause.has(ofPromotion) }
 
-// ForPlacement returns the obstacles to a start, and the faults with which this node [Readiness.Refutes]
-// those of others, each as RESOURCE#CAUSE. What could not be checked is no obstacle.
-func (r *Readiness) ForPlacement() (obstacles, tolerated []string) {
+// ForPlacement returns the obstacles to a start, each as RESOURCE#CAUSE. What could not be checked is no obstacle.
+func (r *Readiness) ForPlacement() (obstacles []string) {
 	for _, o := range r.Obstacles {
 		if !o.HindersPromotion() {
 			obstacles = append(obstacles, o.Resource+"#"+string(o.Cause))
 		}
 	}
+	return obstacles
+}
+
+// Tolerated returns the faults with which this node [Readiness.Refutes] the obstacles of others, each as RESOURCE#CAUSE.
+func (r *Readiness) Tolerated() (tolerated []string) {
 	for _, o := range r.Unchecked {
 		if !o.HindersPromotion() && o.Cause.has(refutable) {
 			tolerated = append(tolerated, o.Resource+"#"+string(o.Cause))
 		}
 	}
-	return obstacles, tolerated
+	return tolerated
 }
 
 // CheckingVariable is set in the environment of an agent that a readiness check calls.

@@ -261,7 +261,7 @@ func TestStarvedCheckShowsNothing(t *testing.T) {
 		if err != nil || causes(result) != want {
 			t.Fatalf("round %d: got %v, %v, want %s", i, result, err, want)
 		}
-		if obstacles, _ := result.Readiness.ForPlacement(); slices.Equal(obstacles, []string{"x#config-test"}) != (i == 2) {
+		if obstacles := result.Readiness.ForPlacement(); slices.Equal(obstacles, []string{"x#config-test"}) != (i == 2) {
 			t.Errorf("round %d: the scheduler is told %v", i, obstacles)
 		}
 		// The next round follows one that has passed, and the last one follows a fault.
