@@ -79,7 +79,7 @@ func (p *pathWatch) run(ctx context.Context, d *Daemon, changed func()) {
 			return
 		}
 		var rest time.Duration
-		var next <-chan time.Time
+		var next <-chan struct{}
 		if root.Get("have-quorum") == "1" || p.report.Entries != nil { // before the first join, the document has no status
 			full := !time.Now().Before(due)
 			if full {
@@ -90,7 +90,7 @@ func (p *pathWatch) run(ctx context.Context, d *Daemon, changed func()) {
 				changed()
 			}
 			if len(p.world.Addresses) > 0 {
-				next = time.After(time.Until(due))
+				next = cadence.After(time.Until(due))
 			}
 		}
 		earliest := time.Now().Add(rest)
