@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm/agree"
+	"github.com/quorate/quorate/pkg/sys/cadence"
 )
 
 // ErrClosed indicates that the node was closed, or has failed ([Node.Err]).
@@ -204,8 +205,8 @@ func (n *Node) Leave(ctx context.Context, released bool) error {
 
 // run owns the machine.
 func (n *Node) run(ctx context.Context) {
-	timer := time.NewTimer(0)
-	defer timer.Stop()
+	timer := cadence.NewTimer()
+	defer timer.Close()
 	err := n.loop(ctx, timer)
 	n.beater.stop()
 	if n.writing {
@@ -235,7 +236,7 @@ func (n *Node) run(ctx context.Context) {
 	close(n.done)
 }
 
-func (n *Node) loop(ctx context.Context, timer *time.Timer) error {
+func (n *Node) loop(ctx context.Context, timer *cadence.Timer) error {
 	events := n.tr.Events()
 	for {
 		n.round(events)

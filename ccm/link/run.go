@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/pkg/sys/cadence"
 )
 
 // run owns the state; every other goroutine talks to it by channels.
@@ -13,8 +14,8 @@ func (t *Transport) run(ctx context.Context) {
 	defer close(t.done)
 	defer close(t.events)
 	grace := int64(min(max(t.cfg.Deadtime/10, 10*time.Millisecond), 500*time.Millisecond))
-	look := time.NewTimer(0)
-	defer look.Stop()
+	look := cadence.NewTimer()
+	defer look.Close()
 	lookAt, waited := ccm.Boottime(), false
 	detect := func(now int64) {
 		t.detect(now)

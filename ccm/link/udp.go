@@ -149,9 +149,7 @@ func (u *udp) run(ctx context.Context, s *sink) {
 			said = ""
 		}
 		u.sock.Store(sock)
-		stop := context.AfterFunc(ctx, func() { sock.conn.SetReadDeadline(time.Unix(1, 0)) })
-		err = u.read(ctx, sock, r)
-		stop()
+		err = u.serve(ctx, sock, r)
 		u.sock.Store(nil)
 		sock.close()
 		if err != nil && ctx.Err() == nil {
@@ -301,38 +299,57 @@ func (u *udp) isLocal(a netip.Addr) bool {
 	return l != nil && (*l)[a.WithZone("")]
 }
 
-// read hands packets to r until the socket or its interface is gone.
+// serve hands packets to r until the socket or its interface is gone.
+func (u *udp) serve(ctx context.Context, s *udpSocket, r *reader) error {
+	ctx, cancel := context.WithCancel(ctx)
+	gone := make(chan error)
+	go func() {
+		if u.thread != nil {
+			u.thread()
+		}
+		err := u.watch(ctx, s, r.sink.drops)
+		s.conn.SetReadDeadline(time.Unix(1, 0))
+		gone <- err
+	}()
+	err := u.read(ctx, s, r)
+	cancel()
+	return errors.Join(err, <-gone)
+}
+
+// watch follows the interface of a socket until it is gone or ctx ends.
+func (u *udp) watch(ctx context.Context, s *udpSocket, drops *drops) error {
+	for lost := uint32(0); ; {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-cadence.Next(ifaceCheck):
+		}
+		ifi, err := findInterface(u.iface)
+		switch {
+		case err != nil:
+			return fmt.Errorf("looking for interface %s: %w", u.iface, err)
+		case ifi.Index != s.index:
+			return fmt.Errorf("interface %s was replaced", u.iface)
+		}
+		u.refresh(ifi)
+		if n := s.dropped(); n != lost {
+			drops.addMany(errKernel, u.iface, uint64(n-lost), func() string { return "was not even looked at" })
+			lost = n
+		}
+	}
+}
+
+// read hands packets to r until the socket fails or its deadline has passed.
 func (u *udp) read(ctx context.Context, s *udpSocket, r *reader) error {
 	const batch = 32
 	msgs := rawsys.NewBatch(batch, maxFrame+1, unix.CmsgSpace(stampSize)) // the first has waited longest
-	var next time.Time
-	var lost uint32
 	pace := newPace(ccm.Boottime())
 	for ctx.Err() == nil {
-		if now := time.Now(); now.After(next) {
-			ifi, err := findInterface(u.iface)
-			switch {
-			case err != nil:
-				return fmt.Errorf("looking for interface %s: %w", u.iface, err)
-			case ifi.Index != s.index:
-				return fmt.Errorf("interface %s was replaced", u.iface)
-			}
-			u.refresh(ifi)
-			if n := s.dropped(); n != lost {
-				r.sink.drops.addMany(errKernel, u.iface, uint64(n-lost), func() string { return "was not even looked at" })
-				lost = n
-			}
-			next = now.Add(cadence.Until(ifaceCheck))
-			s.conn.SetReadDeadline(next)
-			if ctx.Err() != nil {
-				return nil
-			}
-		}
 		n, err := msgs.Read(s.conn)
 		at := ccm.Boottime()
 		if err != nil {
 			if errors.Is(err, os.ErrDeadlineExceeded) {
-				continue
+				return nil
 			}
 			if transient(err) {
 				time.Sleep(time.Millisecond) // should it come again at once
