@@ -21,6 +21,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/quorate/quorate/pkg/health/clientpath"
+	"github.com/quorate/quorate/pkg/sys/realtime"
 )
 
 const (
@@ -83,7 +84,7 @@ func (p *Prober) Ask(questions []clientpath.Question) error {
 	if err := r.listen(); err != nil {
 		return fmt.Errorf("packet socket: %w", err)
 	}
-	defer unix.Close(r.fd)
+	defer realtime.Close(r.fd) // the kernel takes milliseconds over a packet socket
 	slices.SortStableFunc(questions, func(a, b clientpath.Question) int {
 		return cmp.Compare(p.known[a.Target].round, p.known[b.Target].round)
 	})
@@ -211,7 +212,7 @@ func (r *round) try(first bool) error {
 		}
 	}
 	for end := time.Now().Add(patience); r.open > 0 && time.Now().Before(end); r.receive() {
-		_, _ = unix.Poll([]unix.PollFd{{Fd: int32(r.fd), Events: unix.POLLIN}}, int(time.Until(end).Milliseconds())+1) // an interrupted wait is resumed
+		_ = realtime.Poll([]unix.PollFd{{Fd: int32(r.fd), Events: unix.POLLIN}}, max(0, time.Until(end))) // an interrupted wait is resumed
 	}
 	return nil
 }

@@ -38,3 +38,14 @@ func ppoll(fds *unix.PollFd, n int, timeout *unix.Timespec) syscall.Errno {
 	exitsyscall()
 	return errno
 }
+
+// Close closes a descriptor whose release sleeps in the kernel. Like [Poll] it gives up its processor at once.
+//
+//go:nosplit
+//go:norace
+//go:noinline
+func Close(fd int) {
+	entersyscallblock()
+	_, _, _ = syscall.RawSyscall6(unix.SYS_CLOSE, uintptr(fd), 0, 0, 0, 0, 0) // the descriptor is gone in any case
+	exitsyscall()
+}
