@@ -89,6 +89,7 @@ type Daemon struct {
 	view       ccm.View
 	configured <-chan struct{} // holds a token when the replica is new
 	published  <-chan struct{} // holds a token when the terms of a node are new
+	renewed    <-chan struct{} // holds a token when a renewal of the lease has put off the deadline of quick addresses
 	news       chan struct{}   // closed and replaced when the document changes
 	leave      func()          // ends run
 	said       map[string]bool
@@ -135,9 +136,14 @@ func (d *Daemon) run(ctx, life context.Context) {
 	view, viewChanged := d.cluster.View()
 	d.takeView(ctx, view)
 	_, leaseChanged := d.cluster.Lease()
-	var due time.Time // of the next tick; events in between never put it off
-	tick := time.NewTimer(0)
-	defer tick.Stop()
+	var due time.Time // of the next tick at the latest; events in between never put it off
+	second, timer := cadence.Next(time.Second), cadence.NewTimer()
+	defer timer.Close()
+	tick := func() {
+		d.noteResumption(time.Now(), due)
+		due = time.Time{}
+		d.tick(time.Now())
+	}
 	asked := ctx.Done()
 	d.onProbation = d.machine.Attributes()[pengine.ResumedAttribute] != "" // of the daemon before
 	for {
@@ -146,10 +152,14 @@ func (d *Daemon) run(ctx, life context.Context) {
 		d.node.Settle()
 		d.v1.effects(ctx)
 		now := time.Now()
-		if next := now.Add(min(d.node.NextTick(), d.attrs.next(), d.v1.next(), cadence.Until(time.Second))); due.IsZero() || next.Before(due) {
+		if next := now.Add(min(d.node.NextTick(), d.attrs.next(), d.v1.next())); due.IsZero() || next.Before(due) {
 			due = next
 		}
-		tick.Reset(due.Sub(now))
+		wake := due
+		if quick := d.node.QuickTick(); !quick.IsZero() && quick.Before(due) {
+			wake = quick
+		}
+		timer.Reset(wake.Sub(now))
 		select {
 		case <-asked:
 			asked = nil
@@ -178,6 +188,7 @@ func (d *Daemon) run(ctx, life context.Context) {
 				d.node.AddressesLost(resources, wallTime(renewed))
 			}
 		case <-d.published:
+		case <-d.renewed:
 		case msg := <-d.cluster.Receive():
 			for i, payload := range d.unbatch(msg) {
 				if i > 0 {
@@ -202,20 +213,26 @@ func (d *Daemon) run(ctx, life context.Context) {
 			d.v1.configured()
 		case f := <-d.calls:
 			f()
-		case <-tick.C:
-			d.noteResumption(time.Now(), due)
-			now, due = time.Now(), time.Time{}
-			peers := d.cluster.Peers()
-			d.attrs.tick(peers)
-			d.node.Twins(twins(peers))
-			d.node.Tick()
-			d.watchRunDir(now)
-			d.saveAttributes()
-			d.saveEvidence()
-			d.v1.tick(now)
-			d.expireAsks(now)
-			d.warnOfForeignConfigs()
-			d.heap.tick(now)
+		case <-second:
+			second = cadence.Next(time.Second)
+			tick()
+		case <-timer.C:
+			tick()
 		}
 	}
+}
+
+// tick does what depends on the time.
+func (d *Daemon) tick(now time.Time) {
+	peers := d.cluster.Peers()
+	d.attrs.tick(peers)
+	d.node.Twins(twins(peers))
+	d.node.Tick()
+	d.watchRunDir(now)
+	d.saveAttributes()
+	d.saveEvidence()
+	d.v1.tick(now)
+	d.expireAsks(now)
+	d.warnOfForeignConfigs()
+	d.heap.tick(now)
 }

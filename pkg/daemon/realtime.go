@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/ccm/agree"
 	"github.com/quorate/quorate/pkg/config/hacf"
+	"github.com/quorate/quorate/pkg/sys/cadence"
 	"github.com/quorate/quorate/pkg/sys/memlock"
 	"github.com/quorate/quorate/pkg/sys/realtime"
 )
@@ -41,3 +42,24 @@ func enterRealtime(conf *hacf.Config, t agree.Timing, log *slog.Logger) (guard i
 // relaxFrom is from how much patience of the lease on a long computation takes
 // the daemon out of the real-time class: what is late then is late by much less.
 const relaxFrom = time.Second
+
+const (
+	// kernelTimersFrom is the heartbeat interval beside which the delay of a [cadence.Timer] in a busy process is small.
+	kernelTimersFrom = 100 * time.Millisecond
+	// pulseUpTo is the longest heartbeat interval for which periodic checks wait.
+	pulseUpTo = 300 * time.Millisecond
+)
+
+// useKernelTimers makes the wake-ups of an idle daemon cheaper.
+func useKernelTimers(t agree.Timing, log *slog.Logger) {
+	if t.Beat < kernelTimersFrom {
+		return
+	}
+	var slack time.Duration
+	if t.Beat <= pulseUpTo {
+		slack = t.Beat + t.Beat/8
+	}
+	if err := cadence.Enable(slack); err != nil {
+		log.Info(fmt.Sprintf("The daemon keeps the timers of the Go runtime, which cost more processor time: %v", err))
+	}
+}

@@ -32,6 +32,7 @@ import (
 	"github.com/quorate/quorate/pkg/node/controller"
 	"github.com/quorate/quorate/pkg/node/nodecore"
 	v1 "github.com/quorate/quorate/pkg/node/v1"
+	"github.com/quorate/quorate/pkg/sys/cadence"
 	"github.com/quorate/quorate/pkg/sys/version"
 )
 
@@ -180,6 +181,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	if w := timing.Warning(); w != "" {
 		log.Warn(w)
 	}
+	useKernelTimers(timing, log)
 	locateSecrets(o.StateDir)
 	again := takeHandover(log)
 	known, age := readEvidence(o.RunDir) // before the wait for the stops of an earlier daemon
@@ -202,9 +204,14 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 		return err
 	}
 	cc.Resumed = ofLost != nil
+	renewed := make(chan struct{}, 1)
 	cc.OnLease = func(stop int64) {
 		watch.SetLease(stop)
 		addrs.confirmed()
+		if timing.Quick.Takeover > 0 {
+			notice(renewed)
+		}
+		cadence.Pulse()
 	}
 	node, err := ccm.Start(life, cc)
 	if err != nil {
@@ -262,7 +269,7 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 	}
 	d = &Daemon{
 		opts: o, log: log, cluster: node, electorate: node, replica: rep.Replica, memory: mem, lrm: resources, guard: watch, watchdog: guarding.watchdog, addrs: addrs, inherited: guarding.leaseEnd, cutShort: map[string]string{},
-		configured: configured, published: published, readiness: checker, onChange: onChange,
+		configured: configured, published: published, renewed: renewed, readiness: checker, onChange: onChange,
 		agentSetup: guard.Instructions{Scripts: executor.HeartbeatDir, Env: extra, Node: o.Self, OCFRoot: o.OCFRoot, Tools: executor.ToolsDir, CIB: filepath.Join(o.StateDir, "crm", "cib.xml")},
 		info: nodeInfo{uuid: s.uuid, conf: s.conf, budget: timing.Sentence(), timing: timing,
 			takeover: timing.Takeover, lease: timing.Lease, started: begun},

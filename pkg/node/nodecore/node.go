@@ -149,6 +149,8 @@ type Node struct {
 	// tolerated are those of them whose probe is [lrmcore.Op.Tolerant].
 	tolerated map[string]bool
 	ownership ownership
+
+	quickTick time.Time // see [Node.QuickTick]
 }
 
 // New returns a node that does nothing before [Node.Start].
@@ -382,6 +384,7 @@ func (n *Node) Result(r *lrmcore.Result) {
 // Tick lets time pass.
 func (n *Node) Tick() {
 	now := n.host.Now()
+	n.quickTick = time.Time{}
 	n.CheckLease()
 	n.probeAlone(now)
 	n.probeGuests(now)
@@ -405,7 +408,7 @@ func (n *Node) Tick() {
 	n.sharePairEvidence()
 }
 
-// NextTick is how soon [Node.Tick] is wanted.
+// NextTick is how soon [Node.Tick] is wanted. It is also wanted at [Node.QuickTick].
 func (n *Node) NextTick() time.Duration {
 	now, next := n.host.Now(), n.Controller.NextTick()
 	at := func(t time.Time) {
@@ -426,7 +429,6 @@ func (n *Node) NextTick() time.Duration {
 		next = min(next, max(0, due.Sub(now)))
 	}
 	at(n.cfg.Inherited.LeaseEnd)
-	at(n.quickDue())
 	at(n.pub.retryAt)
 	return next
 }

@@ -33,6 +33,16 @@ func (n *Node) quickDue() time.Time {
 	return end.Add(-n.plan.Lead.Force)
 }
 
+// QuickTick returns when [Node.Tick] is wanted for the quick addresses, zero for never. Each renewal of the
+// lease puts it off. Once it has come it stands until the tick, even if another event is handled first.
+func (n *Node) QuickTick() time.Time {
+	now := n.host.Now()
+	if due := n.quickDue(); due.After(now) && (n.quickTick.IsZero() || n.quickTick.After(now)) {
+		n.quickTick = due
+	}
+	return n.quickTick
+}
+
 // quickOver reports whether that time has come, and concerns this node.
 func (n *Node) quickOver(now time.Time) bool {
 	due := n.quickDue()

@@ -133,6 +133,9 @@ func (d *daemon) setTick() {
 		return
 	}
 	at := d.n.local() + int64(d.node.NextTick())
+	if quick := d.node.QuickTick(); !quick.IsZero() {
+		at = min(at, d.n.local()+int64(max(0, quick.Sub(d.Now()))))
+	}
 	if d.tickAt != 0 && d.tickAt <= at {
 		return
 	}
