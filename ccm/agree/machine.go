@@ -59,7 +59,7 @@ type Config struct {
 	Timing Timing
 	// ConfigDigest identifies ha.cf, for users only.
 	ConfigDigest uint64
-	// InStep lets heartbeats follow those of the DC. Simulators mostly leave it off, to try all phases.
+	// InStep lets heartbeats follow those of the DC. Simulators leave it off in some runs, to try all phases.
 	InStep bool
 	// Seed feeds the random part of back-offs.
 	Seed uint64

@@ -269,7 +269,7 @@ func (n *node) runDaemon(inPlace bool) {
 	d := newDaemon(n, n.disk.nextLife(), inherited)
 	arbiters := slices.DeleteFunc(slices.Clone(s.sc.Arbiters), func(name string) bool { return !slices.Contains(n.hacf, name) })
 	m, err := agree.New(agree.Config{Self: n.name, Nodes: n.hacf, Weights: n.weights(), Arbiters: arbiters, Incarnation: d.inc, Disk: n.disk.id,
-		Quorum: s.quorum, Timing: n.timing, Machine: uint32(n.id<<20 + n.power), Resumed: inherited.Evidence != nil, Seed: s.opts.Seed + uint64(n.id)<<32 + s.lives, Plant: s.plant()}, n.disk.st, d.app, n.local())
+		Quorum: s.quorum, Timing: n.timing, InStep: s.inStep(), Machine: uint32(n.id<<20 + n.power), Resumed: inherited.Evidence != nil, Seed: s.opts.Seed + uint64(n.id)<<32 + s.lives, Plant: s.plant()}, n.disk.st, d.app, n.local())
 	if err != nil {
 		s.fail("start", "%s cannot start from its own disk: %v", n.name, err)
 		return
@@ -310,3 +310,7 @@ func (s *sim) plant() agree.Plant {
 func (n *node) expireFaults() {
 	maps.DeleteFunc(n.faults, func(_ agentFault, until int64) bool { return until <= n.s.now })
 }
+
+// inStep reports whether heartbeats keep in step, as the daemon's do. Odd seeds leave their
+// phases free, as they are in a large cluster and after a change of the DC.
+func (s *sim) inStep() bool { return s.opts.Seed%2 == 0 }
