@@ -28,6 +28,9 @@ const (
 // that another node can run.
 const ResumedAttribute = "#resumed"
 
+// ReleasedAttribute marks the status of a silent member whose quick addresses are gone. What it last reported of them is outdated.
+const ReleasedAttribute = "#released"
+
 // resumedID is the id of a location that comes from it.
 const resumedID = "the node has just been paused"
 

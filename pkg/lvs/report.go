@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/cib"
+	"github.com/quorate/quorate/pengine"
 	"github.com/quorate/quorate/pkg/sys/packed"
 )
 
@@ -138,7 +139,7 @@ func ReadReports(root *cib.Element) []Report {
 	var out []Report
 	for node, attrs := range attributes(root) {
 		for name, value := range attrs {
-			if IsReport(name) {
+			if IsReport(name) && attrs[pengine.ReleasedAttribute] == "" {
 				out = append(out, reportOf(node, strings.TrimPrefix(name, ReportPrefix), value))
 			}
 		}

@@ -86,3 +86,17 @@ func TestDrainIsAdvisedOnlyWhileAnotherServerAnswers(t *testing.T) {
 		}
 	}
 }
+
+func TestReportOfASilentDirectorIsOutdatedOnceItsAddressesAreGone(t *testing.T) {
+	state := func(node, more string) string {
+		return `<node_state uname="` + node + `" crmd="online"><transient_attributes><instance_attributes><nvpair name="#lvs-cluster" value="{}"/>` +
+			more + `</instance_attributes></transient_attributes></node_state>`
+	}
+	root, err := cib.ParseText("<cib><status>"+state("a", `<nvpair name="#released" value="true"/>`)+state("b", "")+"</status></cib>", "test")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := ReadReports(root); len(got) != 1 || got[0].Node != "b" {
+		t.Errorf("%+v", got)
+	}
+}

@@ -82,6 +82,7 @@ func (m *Machine) dropQuick(node string) {
 	}
 	if len(moved) > 0 {
 		m.info("tengine", "%s has provably released %s", node, strings.Join(moved, ", "))
+		n.attrs[pengine.ReleasedAttribute] = "true"
 		m.touched(n)
 	}
 }
