@@ -28,10 +28,16 @@ const (
 type trouble struct {
 	text         string
 	since, retry time.Time
+	shown        time.Time // from when on
 }
 
-// passing is how long a failure is put down to a race between the servers, and not shown.
-const passing = time.Second
+// passing is how long a failure of a task is put down to a race between the servers, and not shown.
+func (t task) passing() time.Duration {
+	if t == mirroring { // it is in no hurry, and fails on a standby for as long as the primary restarts
+		return 15 * time.Second
+	}
+	return time.Second
+}
 
 // note records the outcome of a task. The pause before a retry grows with the age of the trouble.
 func (s *supervisor) note(t task, err error) {
@@ -46,7 +52,7 @@ func (s *supervisor) note(t task, err error) {
 		longest = 5 * time.Second
 	}
 	if s.troubles[t] == nil {
-		s.troubles[t] = &trouble{since: now}
+		s.troubles[t] = &trouble{since: now, shown: now.Add(t.passing())}
 	}
 	known, text := s.troubles[t], "cannot "+string(t)+": "+strings.Join(strings.Fields(err.Error()), " ")
 	if text != known.text {
@@ -59,15 +65,15 @@ func (s *supervisor) due(t task) bool {
 	return s.running[t] == nil && (s.troubles[t] == nil || time.Now().After(s.troubles[t].retry))
 }
 
-// trouble returns what an administrator should know: the trouble that has lasted longest.
+// trouble returns what an administrator should know: the trouble that was the first to be shown.
 func (s *supervisor) trouble() string {
 	const longest = 600
-	all := slices.SortedFunc(maps.Values(s.troubles), func(a, b *trouble) int { return a.since.Compare(b.since) })
+	all := slices.SortedFunc(maps.Values(s.troubles), func(a, b *trouble) int { return a.shown.Compare(b.shown) })
 	text := ""
 	switch {
 	case s.failure != "":
 		text = s.failure
-	case len(all) > 0 && time.Since(all[0].since) > passing:
+	case len(all) > 0 && time.Now().After(all[0].shown):
 		text = all[0].text
 	case s.survey.Mistake != "":
 		text = "the configuration has a mistake, so the server could not start again: " + s.survey.Mistake
