@@ -36,7 +36,7 @@ func (d *Daemon) setUpExclusion(layer string) string {
 	}
 	noReset := notEnforced(d.info.conf.Watchdog, d.opts.NoWatchdog, d.watchdog)
 	if d.info.conf.NoSysrqReset && d.watchdog == nil {
-		noReset = "not enforced: no watchdog is in use and sysrq_reset is off, so what cannot be stopped in time stays"
+		noReset = "not enforced: no watchdog is in use and sysrq_reset is off, so this node cannot reset itself if a stop hangs"
 	}
 	if d.node.OnlyAddresses() {
 		noReset = ""
@@ -105,5 +105,5 @@ func notEnforced(configured string, off bool, w *guard.Watchdog) string {
 	case w != nil && w.Stands:
 		dog = w.Path + " only stands in for a watchdog"
 	}
-	return "not enforced: " + dog + " and sysrq is not allowed, so what cannot be stopped in time stays"
+	return "not enforced: " + dog + " and sysrq is not allowed, so this node cannot reset itself if a stop hangs"
 }

@@ -80,7 +80,7 @@ func TestManualPostgreSQL(t *testing.T) {
 		m.eventuallyPrints("outside", sql("192.0.2.21", "", "select count(*), pg_is_in_recovery() from t"), fmt.Sprint(rows, "|t"))
 	}
 	m.script("every node", packaged)
-	m.follow(gettingStarted, "Form the cluster")
+	m.follow(guide, "Form the cluster")
 	for _, b := range m.blocks(guide, "Set it up") {
 		if b.place != "" {
 			m.script(b.place, strings.NewReplacer(inLab...).Replace(b.text))
