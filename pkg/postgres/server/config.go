@@ -105,6 +105,8 @@ func (s *Server) settings() (all, binding map[string]string) {
 	maps.Copy(binding, map[string]string{
 		"listen_addresses": "*", "port": strconv.Itoa(s.Port), "hot_standby": "on",
 		"recovery_target_timeline": "latest", "recovery_min_apply_delay": "0",
+		// A restore to a point in time leaves its target behind, at which a standby would stop or promote itself.
+		"recovery_target": "", "recovery_target_lsn": "", "recovery_target_name": "", "recovery_target_time": "", "recovery_target_xid": "",
 	})
 	if o := s.own; o.known {
 		binding["synchronous_standby_names"], binding["primary_conninfo"], binding["primary_slot_name"] = o.sync, o.conninfo, o.slot

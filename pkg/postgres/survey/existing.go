@@ -131,6 +131,9 @@ func askRunning(ctx context.Context, i server.Instance, e *adminapi.Existing) er
 	if err := json.Unmarshal(text, &arguments); err != nil {
 		return err
 	}
+	if _, fixed := arguments["synchronous_standby_names"]; fixed {
+		return errors.New("the server was started with synchronous_standby_names on its command line, so no standby could ever be in sync; restart it without that option")
+	}
 	maps.DeleteFunc(arguments, func(name, _ string) bool { return definition.Owned(name) })
 	maps.Copy(e.Spec.Settings, arguments)
 	if e.State = postgres.Primary; standby {

@@ -3,6 +3,7 @@ package e2e
 import (
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -111,12 +112,28 @@ func TestManualPostgreSQL(t *testing.T) {
 
 	m.follow(guide, "TLS", inLab...)
 	m.eventuallyPrints("outside", sql("192.0.2.20", "&sslmode=require", "select count(*) from t"), fmt.Sprint(rows))
-	primary := m.ownedByOther(address, "n2")
+	const primary = "n1" // the guide restores there, and the lab's nodes share no repository
+	if m.ownedByOther(address, "n2") != primary {
+		m.script(primary, "quorate postgres switchover "+primary)
+	}
 	for _, b := range m.blocks(guide, "Back up") {
 		m.script(strings.Replace(b.place, "the primary", primary, 1), strings.NewReplacer(inLab...).Replace(b.text))
 	}
 	m.eventuallyPrints(primary, "runuser -u postgres -- pgbackrest info", "full backup")
 	write()
+
+	// The restore goes back to before the last row. Its target must not outlast it: a standby would promote itself there.
+	target := strings.TrimSpace(m.ok("outside", "sh", "-c", sql("192.0.2.20", "", "select now()")))
+	write()
+	rows--
+	m.script(primary, "runuser -u postgres -- pgbackrest --stanza=db check") // archives the last WAL
+	m.follow(guide, "Restore", slices.Concat([]string{"2027-01-31 12:00:00+00", target, "/usr/lib/postgresql/17", "/usr/lib/postgresql/*",
+		"/var/lib/postgresql/17/db.old", "/var/lib/postgresql/db.old"}, inLab)...)
+	m.eventuallyPrints("outside", sql("192.0.2.20", "", "select count(*) from t"), fmt.Sprint(rows))
+	m.eventuallyPrints("n2", "quorate postgres status | grep -c ' sync  '", "2")
+	m.script("n1", "runuser -u postgres -- pgbackrest --stanza=db backup; quorate postgres switchover n2")
+	write()
+	m.eventuallyPrints("n2", "quorate postgres status | grep -c ' sync  '", "2")
 
 	m.expectExit("n1", 0, "quorate postgres remove && ls /var/lib/postgresql/*/db", "stays in", "PG_VERSION")
 	m.expectExit("n1", 78, "quorate postgres add db --address 192.0.2.20", "holds a database", "adopt")
