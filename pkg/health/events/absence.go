@@ -4,13 +4,14 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/ccm"
+	"github.com/quorate/quorate/cib"
 )
 
 // absence is what an incident knows of members that were silent for address_deadtime. Their
 // quick addresses move then, but the incident lasts until they are back or lost.
 type absence struct {
 	nodes []string
-	// settled is the last change while one was absent.
+	// settled is the last change while one was absent, up to the next edit.
 	settled *Snapshot
 }
 
@@ -25,7 +26,8 @@ func (t *Tracker) noteAbsence(old ccm.View, last, s Snapshot) {
 		a.nodes = append(a.nodes, node)
 		t.noteLastHeard(s, node)
 	}
-	if len(s.View.Absent) > 0 && s.Changed && !uneventful(&last, &s) {
+	edited := a.settled != nil && cib.VersionOf(a.settled.Root).Configuration() != cib.VersionOf(s.Root).Configuration()
+	if len(s.View.Absent) > 0 && s.Changed && !edited && !uneventful(&last, &s) {
 		a.settled = &s
 	}
 }

@@ -20,6 +20,8 @@ func TestEarlyMoveIsTimedAndBlamedOnTheSilence(t *testing.T) {
 		s.Time = time.Unix(109, 0)
 		return s
 	}
+	edited := absent(105, "b")
+	edited.Root = edited.Root.WithAttr("epoch", "2")
 	for want, end := range map[string]Snapshot{
 		"vip moved a -> b in 1.0 s: a stopped answering (2.0 s without an owner)":           ending("b"),
 		"vip moved a -> b in 1.0 s: a did not answer for a moment (2.0 s without an owner)": ending("b", "a"),
@@ -27,7 +29,7 @@ func TestEarlyMoveIsTimedAndBlamedOnTheSilence(t *testing.T) {
 		tracker := Tracker{Self: "b"}
 		tracker.Observe(cluster(t, 1, "a", "a", "b"))
 		tracker.Rest(cluster(t, 1, "a", "a", "b"))
-		for _, s := range []Snapshot{absent(100, ""), absent(101, "b"), end} {
+		for _, s := range []Snapshot{absent(100, ""), absent(101, "b"), edited, end} {
 			tracker.Observe(s)
 		}
 		end.Time, end.Changed = end.Time.Add(Quiet), false
