@@ -246,7 +246,7 @@ func (a *addresses) byLifetime(leased map[netip.Addr]bool, usual int) (timed map
 		case plan != nil && plan.Resources[cib.BaseID(resource)].NoLifetime:
 			endless[ip] = true
 			delete(a.ends, ip)
-		case plan != nil && plan.QuickLifetime && a.isQuick(resource) && ccm.Boottime() >= a.ntpdUntil.Load():
+		case plan != nil && a.isQuick(resource) && ccm.Boottime() >= a.ntpdUntil.Load():
 			seconds := a.quickLifetime(plan.Terms.QuickTakeover)
 			if a.anyQuick.Store(true); timed[seconds] == nil {
 				timed[seconds] = map[netip.Addr]bool{}

@@ -116,9 +116,6 @@ func printTiming(w io.Writer, t agree.Timing) error {
 	if over := lifetimeOver(t); over > 0 {
 		fmt.Fprintf(w, "An address may outlast the takeover by up to %v if daemon and guard are both gone: the kernel counts in whole seconds.\n", over)
 	}
-	if t.Quick.Takeover > 0 && t.Watchdog == 0 {
-		fmt.Fprintln(w, "Without a watchdog or a fence device, all addresses have this lifetime, although some may move earlier.")
-	}
 	if s := t.Warning(); s != "" {
 		fmt.Fprintln(w, "Warning:", s)
 	}

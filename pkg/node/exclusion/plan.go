@@ -32,16 +32,13 @@ type Plan struct {
 	Grace    time.Duration `json:"grace"`
 	Watchdog time.Duration `json:"watchdog,omitempty"`
 	Lead     Lead          `json:"lead,omitzero"`
-	// QuickLifetime has the kernel enforce the deadline of quick addresses. So short a lifetime needs
-	// many renewals, so it is used only where exclusion outlasts both daemon and guard: with a watchdog or a fence device.
-	QuickLifetime bool `json:"quick_lifetime,omitempty"`
 }
 
 // Plan returns the plan of a node that has these terms in force.
 func (r *Rules) Plan(s Situation, t Terms) *Plan {
 	p := &Plan{Terms: Terms{Mode: t.Mode, Holds: t.Holds, ByStop: t.ByStop, Quick: t.Quick, QuickTakeover: t.QuickTakeover}, Resources: r.Resources, Requires: r.Requires, KeepShared: r.Keeps(s) != 0, Demote: r.Policy == "demote",
 		Maintenance: s.Maintenance, Bound: s.Timing.StopBound, Patience: s.Timing.Deadtime + s.Timing.Beat - s.Timing.Lease, Grace: s.Timing.Slack() / 2,
-		Lead: leadOf(t, s.Timing.Lease), QuickLifetime: len(t.Quick) > 0 && (s.Watchdog || r.Fencing && r.Device)}
+		Lead: leadOf(t, s.Timing.Lease)}
 	if s.Watchdog {
 		p.Watchdog = s.Timing.Watchdog
 	}

@@ -41,6 +41,8 @@ func TestAddressMovesEarlyAndServiceStays(t *testing.T) {
 	}
 	settled()
 	starts := count("service_start_0")
+	// The kernel must remove it in time even if daemon and guard both stand still.
+	c.eventuallyPrints(c.ownedByOther(floating, ""), "ip -o address show to "+floating.String(), "valid_lft 1sec")
 
 	for _, name := range directors {
 		owner := c.ownedByOther(floating, "")
