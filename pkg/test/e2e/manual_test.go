@@ -123,7 +123,7 @@ func TestManualPostgreSQL(t *testing.T) {
 	write()
 
 	// The restore goes back to before the last row. Its target must not outlast it: a standby would promote itself there.
-	target := strings.TrimSpace(m.ok("outside", "sh", "-c", sql("192.0.2.20", "", "select now()")))
+	target := strings.TrimSpace(m.ok("outside", "sh", "-c", sql("192.0.2.20", "", "select clock_timestamp() from pg_sleep(2)"))) // a backup's end has whole seconds
 	write()
 	rows--
 	m.script(primary, "runuser -u postgres -- pgbackrest --stanza=db check") // archives the last WAL
