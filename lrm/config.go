@@ -60,6 +60,8 @@ type Config struct {
 	// up.
 	Before func(op lrmcore.Op)
 	After  func(r lrmcore.Result)
+	// Excused is asked when the repeat of a monitor has failed. If it says so, that result is dropped and the monitor soon runs again.
+	Excused func(op *lrmcore.Op) bool
 	// Forcing is called just before an address or a mount is taken away by force.
 	Forcing func(op lrmcore.Op)
 	// Began tells which process executes an operation that changes the state of a

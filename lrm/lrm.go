@@ -293,6 +293,9 @@ func (l *LRM) insist(ctx context.Context, t *lrmcore.Execution, r lrmcore.Result
 // finished takes the end of an execution in.
 func (l *LRM) finished(f *finish) {
 	delete(l.flight, f.exec.CallID())
+	if op := f.exec.Op(); op.Interval > 0 && !f.result.Succeeded() && l.cfg.Excused != nil && l.cfg.Excused(op) {
+		f.exec.DropRepeat()
+	}
 	l.core.Finished(f.exec, f.result, time.Now())
 	if err := l.journal.TakeError(); err != nil {
 		l.cfg.Logger.Error(fmt.Sprintf("journal of the local resource manager: %v: nothing is started on this node until it can be written", err))

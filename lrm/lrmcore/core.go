@@ -43,6 +43,13 @@ func (e *Execution) CallID() int { return e.task.callID }
 // Queued is when the operation began to wait for its turn.
 func (e *Execution) Queued() time.Time { return e.task.queued }
 
+// DropRepeat has [Core.Finished] ignore the result of a recurring operation, unless somebody waits for it as the first.
+func (e *Execution) DropRepeat() {
+	if t := e.task; t.rec != nil && t.rec.reported {
+		t.cut = true
+	}
+}
+
 // Unqueued returns an execution that no core has scheduled: a step within another, or a command beside the cluster.
 func Unqueued(op Op, callID int) *Execution { return &Execution{task: &task{op: op, callID: callID}} }
 

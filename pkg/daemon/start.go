@@ -250,6 +250,8 @@ func Run(ctx, hurry context.Context, o Options, log *slog.Logger) error {
 			addrs.watchStart(&op)
 		}, After: addrs.after, Lifetime: addrs.lifetime, LifetimeWithoutLease: addressLifetime(timing, 0), Insist: addrs.stopAgain, StopsKilled: guarding.unguarded,
 		SetAttribute: func(name, value string) { d.setAttribute(name, value) },
+		// A quick address goes with its lease, and a monitor may find that before the stop sequence has begun.
+		Excused: func(op *lrmcore.Op) bool { return addrs.isQuick(op.Resource) && !watch.Steady(time.Second) },
 	}
 	if s.plan != nil {
 		executor.Began = func(op lrmcore.Op, pid int) { d.call(func() { d.v1.began(&op, pid) }) }

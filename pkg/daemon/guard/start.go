@@ -342,6 +342,12 @@ func (g *Guard) FirstLeaseEnd() int64 {
 // LeaseBegan returns since when that lease has had no gap, or 0 if it was inherited without one.
 func (g *Guard) LeaseBegan() int64 { return g.began.Load() }
 
+// Steady reports whether that lease holds, and has had no gap for a time.
+func (g *Guard) Steady(span time.Duration) bool {
+	now := ccm.Boottime()
+	return now < g.FirstLeaseEnd() && now-g.LeaseBegan() >= int64(span)
+}
+
 // Missing says why this node has no guard at the moment, or "".
 func (g *Guard) Missing() string {
 	if why := g.missing.Load(); why != nil {

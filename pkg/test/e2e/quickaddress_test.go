@@ -21,7 +21,7 @@ func TestAddressMovesEarlyAndServiceStays(t *testing.T) {
 	c.form()
 	first := directors[0]
 	c.ok(first, "quorate", "fence", "disable")
-	c.ok(first, "quorate", "resource", "add", "vip", "IPaddr", "ip="+floating.String())
+	c.ok(first, "quorate", "resource", "add", "vip", "IPaddr", "ip="+floating.String(), "--op", "monitor.interval=1s") // due after each pause
 	c.ok(first, "quorate", "resource", "add", "service", "Dummy")
 	c.says(first, []string{"quorate", "why", "vip"}, "may move after 1.25s")
 	sampler := c.lab.NewSampler(floating, 2*time.Millisecond)
@@ -80,6 +80,9 @@ func TestAddressMovesEarlyAndServiceStays(t *testing.T) {
 		t.Logf("the address was back %v after the crash", history[i].At.Sub(crashed))
 	}
 	c.says(heir, []string{"quorate", "events"}, "did not answer for a moment", owner+" stopped answering")
+	if events := c.ok(heir, "quorate", "events"); strings.Contains(events, "monitor of vip failed") {
+		t.Errorf("the end of a lease counts as a failure of the address:\n%s", events)
+	}
 	if double := sampler.Double(begin, time.Now()); double > 0 {
 		t.Errorf("two nodes had the address for %v", double)
 	}
