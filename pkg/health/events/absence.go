@@ -44,8 +44,16 @@ func (a absence) causes(v ccm.View) (out []string) {
 	return out
 }
 
+// moved returns the state after addresses have moved during the absence, or nil if none has.
+func (a absence) moved(was *summary) *summary {
+	if a.settled == nil || a.settled.summarize(false) != nil || !tookOver(was, a.settled.summary, a.nodes...) {
+		return nil
+	}
+	return a.settled.summary
+}
+
 // tookAll reports whether addresses moved during the absence, and nothing was taken over afterwards.
 func (a absence) tookAll(was, is *summary) bool {
-	return a.settled != nil && a.settled.summarize(false) == nil &&
-		tookOver(was, a.settled.summary, a.nodes...) && !tookOver(a.settled.summary, is)
+	via := a.moved(was)
+	return via != nil && !tookOver(via, is)
 }

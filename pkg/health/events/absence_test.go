@@ -23,8 +23,9 @@ func TestEarlyMoveIsTimedAndBlamedOnTheSilence(t *testing.T) {
 	edited := absent(105, "b")
 	edited.Root = edited.Root.WithAttr("epoch", "2")
 	for want, end := range map[string]Snapshot{
-		"vip moved a -> b in 1.0 s: a stopped answering (2.0 s without an owner)":           ending("b"),
-		"vip moved a -> b in 1.0 s: a did not answer for a moment (2.0 s without an owner)": ending("b", "a"),
+		"vip moved a -> b; vip moved b -> a in 1.0 s: a did not answer for a moment (2.0 s without an owner)": cluster(t, 109, "a", "b", "a"),
+		"vip moved a -> b in 1.0 s: a stopped answering (2.0 s without an owner)":                             ending("b"),
+		"vip moved a -> b in 1.0 s: a did not answer for a moment (2.0 s without an owner)":                   ending("b", "a"),
 	} {
 		tracker := Tracker{Self: "b"}
 		tracker.Observe(cluster(t, 1, "a", "a", "b"))
@@ -34,7 +35,7 @@ func TestEarlyMoveIsTimedAndBlamedOnTheSilence(t *testing.T) {
 		}
 		end.Time, end.Changed = end.Time.Add(Quiet), false
 		got, _ := tracker.Observe(end)
-		if len(got) != 1 || got[0].String() != want || got[0].Planned || len(got[0].Successors) != 1 {
+		if len(got) != 1 || got[0].String() != want || got[0].Planned {
 			t.Errorf("%+v\nwant %s", got, want)
 		}
 	}

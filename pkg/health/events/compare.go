@@ -15,7 +15,8 @@ import (
 )
 
 // compare says what the cluster did between two snapshots, and why. It leaves their summaries in them.
-func compare(before, after *Snapshot, membership []string) (decisions, causes []string) {
+// It tells apart what addresses did during an absence and afterwards.
+func compare(before, after *Snapshot, membership []string, absent absence) (decisions, causes []string) {
 	causes = slices.Clone(membership)
 	if uneventful(before, after) {
 		return nil, causes
@@ -31,7 +32,12 @@ func compare(before, after *Snapshot, membership []string) (decisions, causes []
 		})
 		return append(fenced(earlier, after.Fencing), placements(was, is, "running")...), append(causes, newFailures(was, is)...)
 	}
-	decisions = append(fenced(before.Fencing, after.Fencing), placements(was, is, "started")...)
+	decisions = fenced(before.Fencing, after.Fencing)
+	if via := absent.moved(was); via != nil {
+		decisions = slices.Concat(decisions, placements(was, via, "started"), placements(via, is, "started"))
+	} else {
+		decisions = append(decisions, placements(was, is, "started")...)
+	}
 	causes = append(fencingCauses(before.Fencing, after.Fencing), causes...)
 	causes = append(causes, newFailures(was, is)...)
 	modes, attributes := nodeChanges(was, is)

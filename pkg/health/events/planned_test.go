@@ -169,7 +169,7 @@ func TestChecksAreToldInTheUsersWords(t *testing.T) {
 		"[vip moved a -> b] [the check process:haproxy fails on b: no process]":                   with(cluster(t, 2, "b", "a", "b"), "</lrm>", fails),
 		"[vip went offline with a] [placement was re-evaluated (a timer, rule, ticket or probe)]": with(cluster(t, 2, "", "b")),
 	} {
-		if got := fmt.Sprint(compare(with(cluster(t, 1, "a", "a", "b")), after, nil)); got != want {
+		if got := fmt.Sprint(compare(with(cluster(t, 1, "a", "a", "b")), after, nil, absence{})); got != want {
 			t.Errorf("%s, want %s", got, want)
 		}
 	}

@@ -165,7 +165,7 @@ func (t *Tracker) describe(s *Snapshot) Entry {
 	var early bool
 	silent := t.trouble.absence.causes(s.View)
 	work := func() {
-		decisions, causes = compare(&t.before, s, slices.Concat(t.causes, silent))
+		decisions, causes = compare(&t.before, s, slices.Concat(t.causes, silent), t.trouble.absence)
 		early = t.trouble.absence.tookAll(t.before.summary, s.summary)
 	}
 	if t.Compute != nil {
