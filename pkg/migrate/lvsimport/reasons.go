@@ -13,7 +13,7 @@ var reasons = []struct {
 }{
 	{"virtual_router_id router_id version vrrp_version vrrp_skip_check_adv_addr unicast_* mcast_src_ip vrrp_mcast_*", Unneeded, "nodes and links are in ha.cf"},
 	{"authentication", Unneeded, "authkeys authenticates the cluster's traffic"},
-	{"advert_int", Unneeded, "keepalive and deadtime in ha.cf set the failover time"},
+	{"advert_int", Unneeded, "address_deadtime and deadtime in ha.cf set the failover time"},
 	{"alpha warmup init_fail", Unneeded, "the first check is made at once, and decides"},
 	{"autoreload callback", Unneeded, "changes of the CIB reach every director at once"},
 	{"fork supervised", Unneeded, "the cluster runs the daemon, and checks run concurrently"},
