@@ -15,9 +15,10 @@ func TestAnyServerSpoilsTheProof(t *testing.T) {
 		"none":            {[]procfs.Stat{first}, true},
 		"a zombie":        {[]procfs.Stat{first, {Name: "postgres", State: "Z"}}, true},
 		"one that writes": {[]procfs.Stat{first, {Name: "postgres", State: "D"}}, false},
+		"one of the stop": {[]procfs.Stat{first, {PID: 7, Name: "postgres", State: "R"}}, true},
 		"no list":         {nil, false},
 	} {
-		if got := noServerAmong(c.processes); got != c.gone {
+		if got := noServerAmong(c.processes, []int{7}); got != c.gone {
 			t.Errorf("%s: %v", name, got)
 		}
 	}
