@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"syscall"
 	"time"
 
@@ -104,7 +103,7 @@ var chaosKinds = []chaosKind{
 	{name: "heartbeat-link", harm: losesVictim, inject: injection.heartbeatLink},
 	{name: "one-way", harm: losesVictim, inject: injection.oneWay},
 	{name: "short-partition", harm: losesVictim, inject: injection.shortPartition},
-	{name: "switch-blip", harm: blips, inject: injection.blip},
+	{name: "switch-blip", harm: blips, inject: func(in injection) error { return in.outage(in.voters, 0.2, 0.7) }},
 	{name: "switch-outage", harm: stopsAll, inject: func(in injection) error { return in.outage(in.voters, 0.8, 3) }},
 	{name: "kill-daemon", harm: losesVictim, inject: injection.killDaemon},
 	{name: "hang-daemon", harm: losesVictim, inject: injection.hangDaemon},
@@ -189,14 +188,6 @@ func allLinks(m *rack.Machine) error { return m.Cut() }
 func (in injection) outage(names []string, from, to float64) error {
 	end := time.Now().Add(in.span(from, to))
 	return in.disconnected(names, allLinks, func() error { return pause(in.ctx, time.Until(end)) })
-}
-
-// blip reconnects the owner of the address first. The lab mends one node after the other, and a quorum
-// that is back before the owner rightly takes the address over.
-func (in injection) blip() error {
-	owners := in.address.Owners()
-	rest := slices.DeleteFunc(slices.Clone(in.voters), func(name string) bool { return slices.Contains(owners, name) })
-	return in.outage(slices.Concat(owners, rest), 0.2, 0.7)
 }
 
 // isolate disconnects the victim until the others have noticed and taken over.

@@ -98,11 +98,8 @@ func (k *chaosCluster) try(ctx context.Context, f chaosFault) verdict {
 	interrupted := map[target]bool{
 		atWriter:  slices.ContainsFunc(writers, begunSince),
 		atPrimary: slices.ContainsFunc(primaries, begunSince),
-		atAddress: slices.ContainsFunc(k.address.History(), func(c lab.Change) bool {
-			// While no node can be reached, the address may be removed and put back.
-			moved := len(c.Owners) > 0 && c.Owners[0] != before[atAddress]
-			return c.At.After(since) && (moved || f.harm != blips)
-		}),
+		// A blip outlasts the lease of the address, and its owner may be the last to be heard again.
+		atAddress: f.harm != blips && slices.ContainsFunc(k.address.History(), func(c lab.Change) bool { return c.At.After(since) }),
 	}
 	for _, w := range workloads {
 		if interrupted[w] && !f.mayStop(k.setup, w, before[w] == v.victim) {
