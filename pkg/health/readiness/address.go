@@ -79,7 +79,7 @@ func (r *round) contested(ctx context.Context, checked []*check) map[string]find
 	out := map[string]finding.List{}
 	for l, ips := range ask {
 		owners, _ := r.host.owners(ctx, l, ips, func(ip netip.Addr) bool { return ids[ip] != "" }) // nothing is said to be free
-		afterwards := sync.OnceValues(readHost) // an address may have moved while this node stood still
+		afterwards := sync.OnceValues(readHost)                                                    // an address may have moved while this node stood still
 		for ip, owner := range owners {
 			if now, err := afterwards(); err == nil {
 				if holder, _ := now.holder(ip); holder == nil {
