@@ -1,6 +1,8 @@
 package events
 
 import (
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -37,6 +39,8 @@ func TestEarlyMoveIsTimedAndBlamedOnTheSilence(t *testing.T) {
 		got, _ := tracker.Observe(end)
 		if len(got) != 1 || got[0].String() != want || got[0].Planned {
 			t.Errorf("%+v\nwant %s", got, want)
+		} else if stays := !strings.Contains(want, "b -> a"); stays != slices.Contains(got[0].Successors, "b") {
+			t.Errorf("%s: the successors are %v", want, got[0].Successors)
 		}
 	}
 }

@@ -84,7 +84,7 @@ func TestTimerFiresAndNeverEarly(t *testing.T) {
 	timer := startTimer(t)
 	for i := range 200 {
 		timer.Reset(time.Duration(i%5) * 100 * time.Microsecond)
-		time.Sleep(time.Duration(i%3) * 150 * time.Microsecond)
+		time.Sleep(time.Duration(i%3) * 150 * time.Microsecond) // only varies where the reset meets the expiry; any length must pass
 		d := time.Duration(i%7-1) * 100 * time.Microsecond
 		due := time.Now().Add(d)
 		timer.Reset(d)
