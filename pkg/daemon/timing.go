@@ -116,6 +116,9 @@ func printTiming(w io.Writer, t agree.Timing) error {
 	if over := lifetimeOver(t); over > 0 {
 		fmt.Fprintf(w, "An address may outlast the takeover by up to %v if daemon and guard are both gone: the kernel counts in whole seconds.\n", over)
 	}
+	if t.Quick.Takeover > 0 {
+		fmt.Fprintln(w, "Addresses that no service needs have a shorter lifetime, which follows address_deadtime.")
+	}
 	if s := t.Warning(); s != "" {
 		fmt.Fprintln(w, "Warning:", s)
 	}
