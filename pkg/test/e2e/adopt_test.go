@@ -47,7 +47,11 @@ func TestUpgradeOfDatabaseUnderPAF(t *testing.T) {
 	d, first := replicated{cluster: c, client: &pgClient{}, spec: definition.Spec{Bindir: postgresBin}}, directors[0]
 	run := func(node, script string) string {
 		t.Helper()
-		return strings.TrimSpace(c.ok(node, "sh", "-ec", script))
+		r := c.runWithin(3*patience, node, "sh", "-ec", script) // PAF takes many seconds for each action on a busy machine
+		if r.code != 0 {
+			t.Fatalf("must succeed: %v", r)
+		}
+		return strings.TrimSpace(r.out)
 	}
 	for _, n := range directors {
 		run(n, "rm -rf /etc/postgresql; install -d -o postgres /var/lib/postgresql /run/postgresql\n"+asPostgres(guideOfLastRelease))

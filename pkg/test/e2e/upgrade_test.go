@@ -82,6 +82,7 @@ func (c *cluster) startUpgradable(names ...string) {
 func (c *cluster) upgradeInPlace(name string) {
 	c.t.Helper()
 	c.installBinary(name, program(c.t)["/lab/bin/quorate"])
+	c.ok(name, upgradable, "crm_resource", "--wait") // a restart is refused during long operations, such as PAF's probes
 	c.ok(name, upgradable, "restart")
 	c.until("the new program in the daemon's process on "+name, func() (bool, string) {
 		r := c.run(name, "readlink", fmt.Sprintf("/proc/%d/exe", c.daemons[name].PID))
