@@ -46,6 +46,8 @@ func (d *Daemon) askPostgres(r adminapi.Request) (*adminapi.Reply, error) {
 		return reply, nil
 	} else if complaint != "" {
 		return nil, errors.New(strings.TrimSpace(complaint))
+	} else if ctx.Err() != nil {
+		return nil, errors.New("the check of PostgreSQL did not end in time; try again when the node is less busy")
 	}
 	return nil, fmt.Errorf("%s gave no answer: %w", PostgresCommand, err)
 }
