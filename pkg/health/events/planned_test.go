@@ -2,6 +2,7 @@ package events
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -105,6 +106,17 @@ func TestOnlyARestartInPlaceFormsQuorumAsPlanned(t *testing.T) {
 		tracker.Observe(alone)
 		if got := incident(tracker, cluster(t, 2, "a", "a", "b")); len(got) != 1 || got[0].Planned != inPlace {
 			t.Errorf("in place: %v: %#v", inPlace, got)
+		}
+	}
+}
+
+func TestRestartOfTheDCIsNoNewQuorum(t *testing.T) {
+	for second, want := range map[int64]string{2: "the daemon on a restarted", 60: "quorum formed by a, b"} {
+		tracker, alone := &Tracker{Self: "a", InPlace: true, Deadtime: 10 * time.Second}, cluster(t, 1, "", "a")
+		alone.View.Quorum = false
+		tracker.Observe(alone)
+		if got := incident(tracker, cluster(t, second, "a", "a", "b")); len(got) != 1 || !slices.Equal(got[0].Causes, []string{want}) {
+			t.Errorf("quorum in second %d: %v", second, got)
 		}
 	}
 }

@@ -55,6 +55,7 @@ type Tracker struct {
 	// Compute, if set, runs the parts that call the policy engine.
 	Compute func(func())
 
+	started  time.Time
 	before   Snapshot // when the cluster was last at rest
 	last     Snapshot
 	view     ccm.View  // the last one that was not in flux
@@ -95,7 +96,7 @@ func (t *Tracker) Rest(s Snapshot) {
 // node, as the DC, has ended an incident.
 func (t *Tracker) Observe(s Snapshot) (entries []Entry, rested bool) {
 	if t.leaving == nil {
-		t.before, t.last, t.leaving = s, s, map[string]bool{}
+		t.started, t.before, t.last, t.leaving = s.Time, s, s, map[string]bool{}
 	}
 	if !t.begun.IsZero() && t.view.DC != t.Self && s.Time.Sub(t.changed) > longest {
 		t.Rest(t.last) // the DC's word of the end has not arrived
@@ -224,7 +225,11 @@ func (t *Tracker) membership(s Snapshot) {
 		for _, m := range s.View.Members {
 			names = append(names, m.Name)
 		}
-		note("quorum formed by " + strings.Join(names, ", "))
+		if t.InPlace && s.Time.Sub(t.started) < t.Deadtime { // the others have had quorum all the time
+			note("the daemon on " + t.Self + " restarted")
+		} else {
+			note("quorum formed by " + strings.Join(names, ", "))
+		}
 		t.trouble.unplanned = !t.InPlace && s.View.DC == t.Self // under another DC it has only joined
 		return
 	}
