@@ -27,7 +27,7 @@ func (d database) Tone() Tone {
 		return Idle
 	case d.State.Record.Wanted != "":
 		return Busy
-	case d.Primary == "":
+	case d.Primary == "", d.Server(d.Primary).Late:
 		return Bad
 	case len(d.Problems) > 0:
 		return Busy
@@ -38,6 +38,8 @@ func (d database) Tone() Tone {
 // ToneOf is that of a server's mark.
 func (d database) ToneOf(s overview.Server) Tone {
 	switch {
+	case s.Late:
+		return Bad
 	case s.Node == d.Primary, d.Follows(s):
 		return Good
 	case s.Role == overview.Offline, s.Status.Error != "", s.Status.Problem != "":

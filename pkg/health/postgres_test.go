@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/ccm"
 	"github.com/quorate/quorate/cib"
 	"github.com/quorate/quorate/cib/register"
 	"github.com/quorate/quorate/pengine"
@@ -139,6 +140,19 @@ func TestDatabaseFindings(t *testing.T) {
 				t.Errorf("found %v, want %s with %q:\n%s", got, row.want, row.text, text)
 			}
 		})
+	}
+}
+
+func TestDatabaseNamesAServerThatSendsNoHeartbeats(t *testing.T) {
+	for node, outage := range map[string]bool{"a": true, "b": false} {
+		in, peer := workingServers().input(t), silentFor(node, 6*time.Second)
+		peer.Late = true
+		in.Local = &client.Status{Node: "c", State: "S_IDLE", Peers: []ccm.PeerStatus{peer}}
+		in.Local.View.Quorum = true
+		d := assessed(t, in).Databases[0]
+		if p := d.Problems[len(d.Problems)-1]; !strings.HasPrefix(p.Text, node+" sends no heartbeats") || p.Outage != outage || !d.Server(node).Late || d.Server("c").Late {
+			t.Errorf("%s is late: %+v", node, d.Problems)
+		}
 	}
 }
 

@@ -147,6 +147,9 @@ func (a *assessment) silentMembers() {
 		var served []string
 		if a.Nodes[i].Late = p.Late; p.Late {
 			served = a.doubt(n.Name)
+			for _, d := range a.Databases {
+				d.NoteLate(n.Name)
+			}
 		}
 		switch {
 		case served != nil:

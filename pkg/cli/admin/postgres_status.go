@@ -14,6 +14,7 @@ import (
 	"github.com/quorate/quorate/pkg/auth/mask"
 	"github.com/quorate/quorate/pkg/cli"
 	"github.com/quorate/quorate/pkg/cli/source"
+	"github.com/quorate/quorate/pkg/client"
 	"github.com/quorate/quorate/pkg/postgres/definition"
 	"github.com/quorate/quorate/pkg/postgres/operate"
 	"github.com/quorate/quorate/pkg/postgres/overview"
@@ -34,6 +35,12 @@ func newPostgresStatus(env *cli.Env) *cobra.Command {
 		if err != nil {
 			return out, err
 		}
+		var late []string
+		if doc.Live {
+			if late, err = lateNodes(ctx, env); err != nil {
+				return out, err
+			}
+		}
 		if len(args) == 0 {
 			args = definition.Names(doc.Root)
 		}
@@ -44,6 +51,9 @@ func newPostgresStatus(env *cli.Env) *cobra.Command {
 			d, err := overview.Look(doc.Root, name)
 			if err != nil {
 				return out, err
+			}
+			for _, node := range late {
+				d.NoteLate(node)
 			}
 			for setting, value := range d.Settings {
 				d.Settings[setting] = mask.Masker{}.Value(definition.SettingAttribute(setting), value)
@@ -63,6 +73,25 @@ func newPostgresStatus(env *cli.Env) *cobra.Command {
 			printDetails(w, d)
 		}
 	}, nil)
+}
+
+// lateNodes returns the nodes from which the daemon has had no heartbeat for warntime.
+func lateNodes(ctx context.Context, env *cli.Env) (late []string, err error) {
+	c, err := client.Dial(env.RunDir)
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	status, err := c.Status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, p := range status.Peers {
+		if p.Late {
+			late = append(late, p.Name)
+		}
+	}
+	return late, nil
 }
 
 func printDatabase(out io.Writer, d *overview.Database) {

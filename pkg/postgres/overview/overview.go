@@ -81,6 +81,8 @@ type Server struct {
 	// Idle is why the node runs no resources, or "". Unmanaged means that it is in maintenance.
 	Idle      string `json:"-"`
 	Unmanaged bool   `json:"-"`
+	// Late tells that the node misses its heartbeats, and is not yet counted as lost.
+	Late bool `json:"-"`
 }
 
 // Of describes a database. The result of the policy engine is that for root, and needs only the status.

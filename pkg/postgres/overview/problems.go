@@ -53,6 +53,17 @@ func (d *Database) problems(mistakes error) []Problem {
 	return list
 }
 
+// NoteLate marks the server of a node that misses its heartbeats. The document has its last report until the node counts as lost.
+func (d *Database) NoteLate(node string) {
+	for i, s := range d.Servers {
+		if s.Node == node && s.Role != Offline {
+			d.Servers[i].Late = true
+			d.Problems = append(d.Problems, Problem{Node: node, Outage: node == d.Primary,
+				Text: node + " sends no heartbeats, so its role and lag are only its last report", Remedy: "the others take over after deadtime; quorate events --follow shows it"})
+		}
+	}
+}
+
 // whole returns what keeps clients from committing, or leaves their commits on one server.
 func (d *Database) whole() Problem {
 	r := d.State.Record
