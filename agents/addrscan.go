@@ -28,6 +28,7 @@ type kernelAddr struct {
 	// valid and preferred are for how many seconds the kernel keeps the address,
 	// and chooses it as source by itself; forever.
 	valid, preferred uint32
+	shared           renewal
 }
 
 // forever is the lifetime of an address without end.

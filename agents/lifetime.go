@@ -9,6 +9,7 @@ import (
 
 	"github.com/vishvananda/netlink"
 	"github.com/vishvananda/netlink/nl"
+	"github.com/vishvananda/netns"
 	"golang.org/x/sys/unix"
 )
 
@@ -39,6 +40,12 @@ func AddressKey(class, provider, typ string, params map[string]string) (netip.Ad
 // see to it that none is being stopped.
 func SetLifetimes(addrs map[netip.Addr]bool, seconds int) (found map[netip.Addr]bool, err error) {
 	found = map[netip.Addr]bool{}
+	socket, err := nl.GetNetlinkSocketAt(netns.None(), netns.None(), unix.NETLINK_ROUTE)
+	if err != nil {
+		return found, err
+	}
+	defer socket.Close()
+	shared := renewal{map[int]*nl.SocketHandle{unix.NETLINK_ROUTE: {Socket: socket}}, map[int]uint32{}}
 	const lo = 1 // the loopback device has this index in every network namespace
 	for _, fam := range []int{netlink.FAMILY_V4, netlink.FAMILY_V6} {
 		type place struct {
@@ -65,6 +72,7 @@ func SetLifetimes(addrs map[netip.Addr]bool, seconds int) (found map[netip.Addr]
 		var list []kernelAddr
 		if err := scanAddrs(fam, func(a kernelAddr) {
 			if len(keysOf(a)) > 0 && a.index != lo {
+				a.shared = shared
 				list = append(list, a)
 			}
 		}); err != nil {
@@ -81,6 +89,32 @@ func SetLifetimes(addrs map[netip.Addr]bool, seconds int) (found map[netip.Addr]
 		}
 	}
 	return found, err
+}
+
+// renewal is what the changes of many addresses share, because quick addresses are renewed
+// several times a second. With the zero value each change has a socket and a lookup of its own.
+type renewal struct {
+	sockets map[int]*nl.SocketHandle
+	tables  map[int]uint32 // by interface
+}
+
+// vrfTable returns the routing table of an interface in a VRF, or 0.
+func (r renewal) vrfTable(index int) uint32 {
+	table, known := r.tables[index]
+	if known {
+		return table
+	}
+	l, err := netlink.LinkByIndex(index)
+	if err != nil {
+		return 0
+	}
+	if vrf, ok := l.Attrs().Slave.(*netlink.VrfSlave); ok {
+		table = vrf.Table
+	}
+	if r.tables != nil {
+		r.tables[index] = table
+	}
+	return table
 }
 
 // keptFlags are the flags of an address that a change must repeat.
@@ -104,6 +138,7 @@ func putAddress(a *kernelAddr, seconds int) error {
 		life = forever
 	}
 	req := nl.NewNetlinkRequest(unix.RTM_NEWADDR, unix.NLM_F_CREATE|unix.NLM_F_REPLACE|unix.NLM_F_ACK)
+	req.Sockets = a.shared.sockets
 	msg := nl.NewIfAddrmsg(family(a.ip))
 	msg.Index, msg.Prefixlen, msg.Scope = uint32(a.index), uint8(a.bits), a.scope
 	req.AddData(msg)

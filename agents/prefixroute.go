@@ -7,7 +7,6 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/vishvananda/netlink"
 	"github.com/vishvananda/netlink/nl"
 	"golang.org/x/sys/unix"
 )
@@ -51,16 +50,15 @@ func (a *kernelAddr) hasRoute() bool {
 // routeRequest names the route. Each address needs a metric of its own, or the kernel would merge their routes.
 func (a *kernelAddr) routeRequest(kind, flags int) *nl.NetlinkRequest {
 	req, index := nl.NewNetlinkRequest(kind, flags|unix.NLM_F_ACK), nl.Uint32Attr(uint32(a.index))
+	req.Sockets = a.shared.sockets
 	msg := nl.NewRtMsg()
 	msg.Family, msg.Dst_len, msg.Protocol = unix.AF_INET6, uint8(a.bits), unix.RTPROT_KERNEL
 	req.AddData(msg)
 	req.AddData(nl.NewRtAttr(unix.RTA_DST, netip.PrefixFrom(a.ip, a.bits).Masked().Addr().AsSlice()))
 	req.AddData(nl.NewRtAttr(unix.RTA_OIF, index))
 	req.AddData(nl.NewRtAttr(unix.RTA_PRIORITY, nl.Uint32Attr(floatingMetric+crc32.ChecksumIEEE(append(a.ip.AsSlice(), index...))>>2)))
-	if l, err := netlink.LinkByIndex(a.index); err == nil {
-		if vrf, ok := l.Attrs().Slave.(*netlink.VrfSlave); ok {
-			req.AddData(nl.NewRtAttr(unix.RTA_TABLE, nl.Uint32Attr(vrf.Table)))
-		}
+	if table := a.shared.vrfTable(a.index); table != 0 {
+		req.AddData(nl.NewRtAttr(unix.RTA_TABLE, nl.Uint32Attr(table)))
 	}
 	return req
 }
