@@ -151,6 +151,10 @@ func TestAdoptionOfDebianServer(t *testing.T) {
 pg_createcluster 15 main --locale C -o shared_buffers=8MB -o ssl=off -- -N --wal-segsize=1; systemctl daemon-reload; systemctl start `+unit)
 	}
 	c.underSystemd(third, "rm -rf /etc/postgresql; install -d -o postgres /var/lib/postgresql")
+	c.underSystemd(third, "install -d -o postgres /run/postgresql\n"+asPostgres(`initdb -N -A peer --wal-segsize=1 --no-locale other
+pg_ctl -D other -l other/start.log -o '-c shared_buffers=8MB -c synchronous_standby_names=x' start`))
+	c.refuses(third, "synchronous_standby_names on its command line", "quorate", "postgres", "adopt", "other", "--address", floating.String())
+	c.underSystemd(third, asPostgres("pg_ctl -D other stop -m immediate; rm -r other"))
 	c.underSystemd(first, asPostgres(`psql -c "create user app password 'app'" -c "create database shop"
 cd /etc/postgresql/15/main
 openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=shop -keyout shop.key -out shop.crt 2>/dev/null
