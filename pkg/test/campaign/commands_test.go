@@ -47,6 +47,15 @@ func balancer(n int) string {
 	return text
 }
 
+// databases is a cluster file with n PostgreSQL databases.
+func databases(n int) string {
+	text := "fence: disable\npostgres:\n"
+	for i := range n {
+		text += fmt.Sprintf("  db%d: {address: 10.71.100.%d, port: %d, set: {shared_buffers: 8MB}}\n", i, i+1, 5500+i)
+	}
+	return text
+}
+
 // pacemakerRow reads a copy of the live CIB. It is what the other commands are compared with.
 const pacemakerRow = "CIB_file=live.xml /usr/sbin/crm_mon -1"
 
@@ -83,6 +92,12 @@ var (
 		"quorate lvs enable web1 10.71.200.1",
 		"quorate lvs add x 10.71.101.1:80 --real 10.71.200.1 --check none",
 		"quorate lvs remove x",
+	}
+	databaseRows = []string{
+		"quorate postgres status",
+		"quorate postgres set db0 work_mem=1${N}MB",
+		"quorate postgres switchover db0",
+		"quorate postgres restart db0",
 	}
 )
 
@@ -140,6 +155,7 @@ func BenchmarkLiveCommands(b *testing.B) {
 	}{
 		{"resources", site, []int{20, 100, 1000}, siteRows},
 		{"virtual services", balancer, []int{10, 100}, balancerRows},
+		{"databases", databases, []int{1, 10}, databaseRows},
 	} {
 		rows := slices.DeleteFunc(slices.Concat(commonRows, shape.rows), func(row string) bool { return row != pacemakerRow && !selected.MatchString(row) })
 		head := "| Command |"
