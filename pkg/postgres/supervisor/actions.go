@@ -129,7 +129,7 @@ func (s *supervisor) start(ctx context.Context, verb postgres.Verb) bool {
 		return false
 	}
 	s.starting, s.started, s.outgrown, s.configured = verb, time.Now(), false, time.Now()
-	s.seen.State = postgres.Starting
+	s.seen.State, s.known = postgres.Starting, postgres.Starting
 	return true
 }
 
@@ -167,7 +167,7 @@ func (s *supervisor) begin(ctx context.Context, t task, j *job, work func(contex
 	s.spawn(ctx, t, func(context.Context) (func(), error) {
 		defer cancel()
 		return func() {
-			s.job, s.seen, s.inspected = nil, server.Observation{}, time.Time{}
+			s.job, s.seen, s.known, s.inspected = nil, server.Observation{}, "", time.Time{}
 			s.stir()
 		}, work(life)
 	})

@@ -25,6 +25,8 @@ const (
 type health struct {
 	// failure ends the promoted role, and keeps the server stopped until the cluster has taken that away.
 	failure string
+	// known is the last state of the server that was certain.
+	known postgres.State
 	// starting is the start that has yet to succeed.
 	starting         postgres.Verb
 	started, crashed time.Time
@@ -51,13 +53,14 @@ func (s *supervisor) startFailed(verb postgres.Verb, err error) {
 	}
 }
 
-// changed reacts to a new state of the server that no job has caused.
-func (s *supervisor) changed(before postgres.State, certain bool) {
-	s.stir()
-	if !certain {
+// noteState reacts to a new state of the server that no job has caused. It skips an uncertain
+// observation, because a server that is ending refuses connections while its process still exists.
+func (s *supervisor) noteState(certain bool) {
+	before, now := s.known, s.seen.State
+	if !certain || now == before {
 		return
 	}
-	now := s.seen.State
+	s.known = now
 	if before == postgres.Primary || before == postgres.Standby || now == postgres.Stopped {
 		s.forgetRun()
 	}

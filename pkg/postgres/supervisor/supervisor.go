@@ -216,8 +216,9 @@ func (s *supervisor) observe(ctx context.Context) {
 	s.note(observing, err)
 	if s.seen.State != before {
 		s.server.Log("the server is %s", describe(s.seen.State))
-		s.changed(before, err == nil)
+		s.stir()
 	}
+	s.noteState(err == nil)
 	switch s.seen.State {
 	case postgres.Primary, postgres.Standby:
 		s.local = s.seen.Local
