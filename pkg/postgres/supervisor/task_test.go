@@ -16,7 +16,7 @@ func TestTroubleWithSlotsOutlastsARestartBeforeItIsShown(t *testing.T) {
 		s := &supervisor{server: server.New(server.Instance{Dir: &datadir.Dir{}, LogDir: t.TempDir()}), troubles: map[task]*trouble{}}
 		shows := func(after time.Duration, want string) {
 			t.Helper()
-			time.Sleep(after)
+			time.Sleep(after) // the clock of synctest, so no real time passes
 			if got := s.trouble(); got != want {
 				t.Fatalf("it shows %q, want %q", got, want)
 			}
